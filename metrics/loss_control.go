@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"chaosctl/metrics/history"
-	"chaosctl/metrics/internal/model"
 )
 
 // SeededLoss is the result of a cycle that deliberately loses writes, to prove that the checkers notice it.
@@ -69,10 +68,7 @@ func ReportedLosses(h *history.History, findings []Finding) []Finding {
 
 func hasMissedData(v history.Invariant) bool {
 	broken, _ := v.Violation()
-	if broken == nil || !model.ReadsBack(v) {
-		return false
-	}
-	return broken.Missing == nil || broken.Missing.Unanswered < broken.Missing.Count
+	return broken != nil && v.MissesData(*broken)
 }
 
 // applyLossControl withdraws the claims of durability from a summary whose control has not reported its loss.

@@ -27,7 +27,7 @@ const keptRun = 10
 // narrowLoss gives a loss its scope, its shape, and one count. It also finds a stall, and leaves other symptoms as they are.
 func narrowLoss(m *model.Model, s *Symptom, deciding []Finding) {
 	switch v, isInvariant := invariantOf(m, *s); {
-	case isInvariant && model.ReadsBack(v):
+	case isInvariant && v.ReadsBack():
 		describeBrokenReadBack(m, s, v)
 	case isInvariant && v.Eventually:
 		if stall := stallOfBacklog(m, v); stall != nil {

@@ -41,10 +41,24 @@ func (a auditor) EvaluateSince(ctx context.Context, n cluster.NodeConfig, name s
 	if i.each != "" {
 		return a.readBack(ctx, n, i, since)
 	}
+	return a.evaluateLists(ctx, n, i, time.Time{})
+}
+
+// EvaluateWithout is EvaluateSince, but the lists also have the operations that began before the time in $unknown instead of $acked.
+func (a auditor) EvaluateWithout(ctx context.Context, n cluster.NodeConfig, name string, before time.Time) history.Evaluation {
+	i := a.requests.invariants[name]
+	if i.each != "" {
+		return a.readBack(ctx, n, i, before)
+	}
+	return a.evaluateLists(ctx, n, i, before)
+}
+
+// evaluateLists evaluates an invariant without each. The operations that began before a time do not count as acknowledged.
+func (a auditor) evaluateLists(ctx context.Context, n cluster.NodeConfig, i invariantRequest, since time.Time) history.Evaluation {
 	asked := a.ledger.now()
 	got, size := a.fetch(ctx, sender{session: a.session, client: a.state.pool().Reader}, i.Request, request.Call{
 		Variables: a.variables(n),
-		Lists:     func(condition string) (map[string]string, error) { return a.ledger.lists(condition, asked) },
+		Lists:     func(condition string) (map[string]string, error) { return a.ledger.lists(condition, asked, since) },
 	})
 	e := a.evaluationOf(ctx, got, i.Condition() == "")
 	e.Pages = size.pages

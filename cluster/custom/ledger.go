@@ -196,8 +196,8 @@ func (l *ledger) now() int {
 }
 
 // lists returns, as JSON, the lists that a condition uses. Call it after the response to a request that was sent at a time: any
-// operation that has begun by now may show in that.
-func (l *ledger) lists(condition string, asked int) (map[string]string, error) {
+// operation that has begun by now may show in that. Those that began before since do not count as acknowledged.
+func (l *ledger) lists(condition string, asked int, since time.Time) (map[string]string, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.responseErr != nil && strings.Contains(condition, "response") {
@@ -210,6 +210,9 @@ func (l *ledger) lists(condition string, asked int) (map[string]string, error) {
 	}
 	for _, e := range l.entries {
 		name := l.listOf(e, asked)
+		if name == request.AckedList && e.began.Before(since) {
+			name = request.UnknownList
+		}
 		items[name] = append(items[name], e.text)
 	}
 	for _, name := range request.Lists() {

@@ -104,7 +104,7 @@ func (a auditor) readBackOne(ctx context.Context, n cluster.NodeConfig, i invari
 	asked := a.ledger.now()
 	call := request.Call{Variables: entry.progress.addTo(a.variables(n))}
 	call.Lists = func(condition string) (map[string]string, error) {
-		lists, err := a.ledger.lists(condition, asked)
+		lists, err := a.ledger.lists(condition, asked, time.Time{})
 		if err == nil {
 			lists[request.OperationVariable] = entry.text
 		}

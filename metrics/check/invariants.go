@@ -114,7 +114,7 @@ func violation(m *model.Model, v history.Invariant, broken, held *history.Evalua
 	}
 	f.SeenMS = metrics.Milliseconds(broken.Ended)
 	switch {
-	case !v.Eventually:
+	case !v.Eventually, broken.CaughtUp:
 	case waited.Length() < cmp.Or(m.Expectations.MaxRecovery, m.Expectations.SettleLimit):
 		return Inconclusive("there was no response at the end of its time: %s", f.Reason)
 	case m.IsStarved(waited):

@@ -2,6 +2,7 @@ package history
 
 import (
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -42,6 +43,9 @@ type Evaluation struct {
 	// Waited is set if an invariant that holds eventually has not held in time before a fault. The clients had paused for so long.
 	Waited time.Duration `json:"waited,omitempty"`
 
+	// CaughtUp is set in a control for losses if it had just held for all operations since the loss, so that no wait could help.
+	CaughtUp bool `json:"caught_up,omitempty"`
+
 	// Excused is the time of the last permitted loss, or 0. The operations that had begun by then were in $unknown instead of $acked.
 	Excused time.Duration `json:"excused,omitempty"`
 
@@ -58,6 +62,14 @@ type Evaluation struct {
 
 // IsBroken reports whether a response has contradicted the invariant.
 func (e Evaluation) IsBroken() bool { return !e.Holds && e.Error == "" && e.Problem == "" }
+
+// ReadsBack reports whether the invariant compares the service with the acknowledged operations.
+func (v Invariant) ReadsBack() bool { return v.Each != "" || strings.Contains(v.Condition, "$acked") }
+
+// MissesData reports whether an evaluation has found that acknowledged operations are gone, and not only that the service fails.
+func (v Invariant) MissesData(e Evaluation) bool {
+	return e.IsBroken() && v.ReadsBack() && (e.Missing == nil || e.Missing.Unanswered < e.Missing.Count)
+}
 
 // Violation returns the evaluation that contradicts the invariant, and the last one before it that held. Either may be nil. For one that
 // holds eventually, only the last response of each node counts, or else the end of an earlier wait.

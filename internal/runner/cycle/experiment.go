@@ -23,6 +23,8 @@ type Experiment struct {
 
 	losesData    bool // the killed nodes return without the changes of the cycle
 	watchesFiles bool // outside the folders of the nodes; without a loss, also what the nodes read there
+	// hasOtherFiles is set if an earlier experiment has seen the nodes change files outside their folders.
+	hasOtherFiles bool
 	// readsRealData gets the result of a readControl. It is nil in other experiments.
 	readsRealData *bool
 }
@@ -117,7 +119,7 @@ func (c *cycle) experimentStages(load, settleA stage, recovery []stage) []stage 
 			return slices.Concat(all, recovery, []stage{{name: history.RecoverStage, run: reads.readAfterReturn}})
 		}
 		all = append(all, recovery...)
-		if e.losesData && i == len(e.Kills)-1 { // the nodes settle only once, because each wait for lost data takes its whole time
+		if e.losesData && i == len(e.Kills)-1 { // the nodes settle only after the later operations, which show that they have caught up
 			all = slices.Concat(all[:len(all)-1], []stage{load, load}, recovery[len(recovery)-1:])
 		}
 	}

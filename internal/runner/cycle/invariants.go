@@ -117,7 +117,7 @@ func (a *audit) finish(ctx context.Context, isInOutage bool) error {
 	a.plan.expireLogins()
 	a.evaluateUntil(ctx, holdsEventually, func(e history.Evaluation) bool {
 		hasFailed := e.Error != "" || e.Missing != nil && e.Missing.Unanswered == e.Missing.Count
-		return e.Holds || e.Waited > 0 || isInOutage && (hasFailed || a.plan.isOverdue())
+		return e.Holds || e.Waited > 0 || e.CaughtUp || isInOutage && (hasFailed || a.plan.isOverdue())
 	})
 	a.stop()
 	a.evaluateUntil(ctx, holdsAlways, func(e history.Evaluation) bool { return e.Error == "" || isInOutage })
@@ -129,7 +129,7 @@ func (a *audit) evaluateUntil(ctx context.Context, selects func(history.Invarian
 	a.startEach(ctx, selects, func(evaluate evaluateFunc) {
 		e := evaluate()
 		deadline := e.Began + a.plan.settings.recoveryLimit()
-		isOpen := func() bool { return !isDecided(e) && e.Problem == "" && e.Began < deadline }
+		isOpen := func() bool { return !isDecided(e) && e.Problem == "" && e.Began < deadline && !a.hasNoticedLoss() }
 		for isOpen() && a.nodes.checkExits() == nil && wait.Sleep(ctx, pauseAfter(e)) {
 			e = evaluate()
 		}
@@ -159,7 +159,9 @@ func (a *audit) nodesOf(v history.Invariant) []int {
 }
 
 func (a *audit) evaluate(ctx context.Context, index int, name string, node int) history.Evaluation {
+	hasCaughtUp := a.lacksOnlyRemovedData(ctx, name, node)
 	e := a.ask(ctx, name, node, time.Time{})
+	e.CaughtUp = hasCaughtUp
 	if e.Final && !e.Holds && a.plan.isHurried {
 		e.Waited = a.waitedBefore(index, e)
 	}

@@ -142,7 +142,17 @@ func (k *killer) kill(ctx context.Context, nodes []int) error {
 		return err
 	}
 	k.noteSparedData(nodes)
+	if k.hasTakenAll() {
+		k.rec.removed.at.Store(int64(k.rec.elapsed()))
+	}
 	return nil
+}
+
+// hasTakenAll reports whether the last loss is over, and has spared no files from which the nodes could slowly load their data.
+func (k *killer) hasTakenAll() bool {
+	e := k.plan.experiment
+	hasOtherFiles := e.hasOtherFiles || k.sparedData != "" || k.outside != nil && len(k.outside.Warnings()) > 0
+	return e.losesData && len(k.rec.history.FaultWindows) == len(e.Kills) && !hasOtherFiles
 }
 
 func (k *killer) tryFault(ctx context.Context, f fault.Fault) error {

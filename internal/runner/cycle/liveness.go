@@ -76,7 +76,8 @@ func (l *livenessChecker) config(namespace string) liveness.Config {
 		Traits:       l.plan.traits,
 		Invariants:   l.invariants(),
 		Limit:        s.recoveryLimit(),
-		IsJudged:     s.MaxRecovery > 0,
+		IsJudged:     s.MaxRecovery > 0 && !l.plan.losesData(), // a loss may break any operation for good
+		MayDecline:   l.plan.losesData() && l.plan.workload.Family == history.Applications,
 		Interval:     time.Duration(float64(time.Second) / s.ProbeRate),
 		IsBrief:      l.past.hasFinished && l.past.wasShort && !l.plan.isGenerated,
 		IsSparse:     l.plan.hasBursts(),
@@ -92,16 +93,15 @@ func (l *livenessChecker) config(namespace string) liveness.Config {
 }
 
 func (l *livenessChecker) takesSample() bool {
-	return !l.plan.losesData() && (!l.past.hasFinished || l.rec.elapsed() > shortCycle)
+	return !l.past.hasFinished || l.rec.elapsed() > shortCycle
 }
 
-// recovered denies the fault of a control for losses, whose refusals need no explanation.
 func (l *livenessChecker) recovered() (at time.Duration, hasHadFault bool) {
 	l.rec.withHistory(func(h *history.History) {
 		at = h.UndisturbedFrom(l.rec.elapsed())
 		hasHadFault = len(h.FaultWindows)+len(h.PrecededBy) > 0
 	})
-	return at, hasHadFault && !l.plan.losesData()
+	return at, hasHadFault
 }
 
 // known returns what earlier cycles of the same shape have learned. Only a new cluster adds to that.

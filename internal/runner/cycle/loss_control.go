@@ -44,7 +44,7 @@ func (r lossControl) run(ctx context.Context) metrics.SeededLoss {
 	first := r.seedLoss(ctx, Experiment{Kills: [][]int{holders}, watchesFiles: true})
 	mayHaveLeftovers := first.mayHaveLeftovers
 	if first.Impossible && ctx.Err() == nil { // the watch or a busy host may be to blame
-		first = r.seedLoss(ctx, Experiment{Kills: [][]int{holders}})
+		first = r.seedLoss(ctx, first.next(holders))
 	}
 	result := first.SeededLoss
 	if !first.Reported && !first.Impossible {
@@ -72,12 +72,12 @@ func (r lossControl) lossObstacle() string {
 // That role is then the only source: the data is gone if it is reset together with the holders, but not if it is reset after them.
 func (r lossControl) explainSurvival(ctx context.Context, first lossTrial, holders, others []int) metrics.SeededLoss {
 	if len(others) > 0 {
-		together := r.seedLoss(ctx, Experiment{Kills: [][]int{slices.Concat(holders, others)}})
+		together := r.seedLoss(ctx, first.next(slices.Concat(holders, others)))
 		if together.Impossible {
 			return r.explainOutside(ctx, first, holders)
 		}
 		if together.Reported {
-			inTurn := r.seedLoss(ctx, Experiment{Kills: [][]int{holders, others}})
+			inTurn := r.seedLoss(ctx, first.next(holders, others))
 			if inTurn.Reported || inTurn.Impossible {
 				return unnoticed(first, cacheAdvice)
 			}
@@ -122,6 +122,11 @@ type lossTrial struct {
 	reach
 	taken            int
 	asksOnlyExternal bool // each invariant does
+}
+
+// next returns an experiment that need not watch the files again.
+func (t *lossTrial) next(kills ...[]int) Experiment {
+	return Experiment{Kills: kills, hasOtherFiles: len(t.changedOutside) > 0}
 }
 
 // runAlone runs an experiment on a new cluster, and keeps none of its files.

@@ -37,6 +37,7 @@ type recorder struct {
 	controlTime    time.Duration // that a control for its refusals has taken
 	starvedRepeats int           // of the cycle, before this run
 	excusedUntil   atomic.Int64  // a time.Duration: see updateExcused
+	removed        removedData
 
 	stopReason *event.StopReason       // only the goroutine of the stages sets it; others call interrupt
 	interrupt  context.CancelCauseFunc // ends the stages

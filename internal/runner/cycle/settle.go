@@ -133,7 +133,7 @@ func (s *settler) assess(w *settling, began time.Duration) (isOver, isLate bool)
 	down := s.nodes.down()
 	awaitsFailover := s.plan.settings.Guarantees.ManualFailover && len(down) > 0
 	isDown := awaitsFailover || len(s.rec.history.Answering(down)) < len(w.nodes)
-	isLostForGood := state == load.Lost && s.hasMovedOn(w.last, unchanged)
+	isLostForGood := state == load.Lost && (s.hasMovedOn(w.last, unchanged) || s.lacksOnlyRemovedRows(w.last))
 	mayRecover := began <= w.recovered && !isDown && !isLostForGood
 	mayBecomeReadable := mayRecover && anyUnreadable(w.last)
 	if began >= w.deadline && !mayBecomeReadable {

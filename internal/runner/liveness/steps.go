@@ -76,6 +76,18 @@ func writeStep(view load.Check) load.Step {
 	return load.Step{Operation: "write", Try: view.Probe, IsProven: true, IsSampled: true}
 }
 
+// anyChange tries the steps that are no reads in turn.
+func anyChange(steps []load.Step) func(context.Context, int) load.Attempt {
+	changes := slices.DeleteFunc(steps, func(step load.Step) bool { return step.IsRead })
+	var tries atomic.Int64
+	return func(ctx context.Context, node int) load.Attempt {
+		if len(changes) == 0 {
+			return load.Attempt{IsSkipped: true}
+		}
+		return changes[int(tries.Add(1))%len(changes)].Try(ctx, node)
+	}
+}
+
 func listStep(c *Config) load.Step {
 	return load.Step{Operation: "read_all", IsRead: true, IsPatient: true, Try: func(ctx context.Context, node int) load.Attempt {
 		return FromError(c.List(ctx, node))

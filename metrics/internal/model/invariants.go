@@ -2,7 +2,6 @@ package model
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"chaosctl/metrics/history"
@@ -12,11 +11,6 @@ import (
 // one of several databases. Its invariants say what it must keep. A leader may renew leases in its memory.
 func (m *Model) StoresEachChange() bool {
 	return m.promised.Durable && m.Expectations.Family != history.Applications && m.Expectations.Family != history.Locks
-}
-
-// ReadsBack reports whether an invariant compares the service with the acknowledged operations.
-func ReadsBack(v history.Invariant) bool {
-	return v.Each != "" || strings.Contains(v.Condition, "$acked")
 }
 
 // ExcusedUntil returns the time up to which operations may have lost their effect in a permitted loss, or 0. It is Unbounded while
@@ -57,7 +51,7 @@ func (m *Model) waiver(v history.Invariant, e history.Evaluation) *condition {
 			return false
 		}
 		isUnaware := e.Excused < min(until, e.Began)
-		if ReadsBack(v) {
+		if v.ReadsBack() {
 			return isUnaware
 		}
 		return c.state == lossy && (isUnaware || mayLackSetup(v, e, c))

@@ -37,7 +37,7 @@ func wasDeadDuring(m *Model, c *condition, op *history.Operation) bool {
 // down to undoing ones, or if a later fault has excused all that had to survive a crash.
 func WouldShowLoss(m *Model, v history.Invariant) bool {
 	hasTolerated := slices.ContainsFunc(v.Evaluations, func(e history.Evaluation) bool { return e.Final && e.Tolerated > 0 })
-	if hasTolerated || !ReadsBack(v) {
+	if hasTolerated || !v.ReadsBack() {
 		return false
 	}
 	return slices.ContainsFunc(v.Evaluations, func(e history.Evaluation) bool {
