@@ -219,10 +219,19 @@ func (d disturbance) Inject(ctx context.Context, t fault.Target) (fault.Injectio
 		return nil
 	})
 	if d.endsAtTimeout {
-		return stall{injected, active}, nil
+		return stall{onLinks{injected, links}, active}, nil
 	}
-	return injected, nil
+	return onLinks{injected, links}, nil
 }
+
+// onLinks is an injection that acts on the connections of some links.
+type onLinks struct {
+	fault.Injection
+	links map[proxy.Link]bool
+}
+
+// Links lets the harness find the nodes that the fault touches.
+func (o onLinks) Links() []proxy.Link { return slices.Collect(maps.Keys(o.links)) }
 
 // isIdleChoice reports whether the links have never carried a message, unlike those of another node that could have been drawn.
 func (d disturbance) isIdleChoice(t fault.Target, links map[proxy.Link]bool) bool {

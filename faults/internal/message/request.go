@@ -169,7 +169,7 @@ func (f requestFault) Inject(_ context.Context, t fault.Target) (fault.Injection
 		f.addEvidence(w, active)
 		return nil
 	})
-	return requestInjection{place.AtRequest{Injection: injected, Rule: active}}, nil
+	return requestInjection{place.AtRequest{Injection: injected, Rule: active}, f.rule.Links}, nil
 }
 
 func (f requestFault) addEvidence(w *history.FaultWindow, active *proxy.ActiveRule) {
@@ -202,7 +202,18 @@ func endsOf(links []proxy.Link) (nodes []int) {
 	return slices.Compact(nodes)
 }
 
-type requestInjection struct{ place.AtRequest }
+type requestInjection struct {
+	place.AtRequest
+	links map[proxy.Link]bool
+}
+
+// Links is onLinks.Links. Once requests are hit, only their links count.
+func (i requestInjection) Links() []proxy.Link {
+	if hit := i.Rule.Result().Links; len(hit) > 0 {
+		return hit
+	}
+	return slices.Collect(maps.Keys(i.links))
+}
 
 // Done lets the cycle heal the fault before its time.
 func (i requestInjection) Done() <-chan struct{} { return i.Rule.Done() }

@@ -70,9 +70,9 @@ func (s silentReset) Inject(ctx context.Context, t fault.Target) (fault.Injectio
 	if dropped == 0 {
 		return nil, &fault.NoTargetError{Reason: "no connection was open on these links"}
 	}
-	return t.Active(history.FaultWindow{
+	return onLinks{t.Active(history.FaultWindow{
 		Effective: true,
 		Nodes:     []int{n.Number},
 		Facts:     map[string]int64{"links": int64(len(links)), "connections_dropped": int64(dropped)},
-	}, nil), nil
+	}, nil), links}, nil
 }

@@ -22,7 +22,7 @@ func withUntil(k fault.Kind) fault.Kind {
 
 // stall is an injection that has done its work once a caller has given up.
 type stall struct {
-	fault.Injection
+	onLinks
 	active *proxy.Fault
 }
 

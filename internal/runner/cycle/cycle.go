@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 
+	"chaosctl/faults/fault"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )
@@ -56,7 +57,7 @@ func newCycle(p *plan, d *deployment, past *pastCycles) *cycle {
 	functions := &functionRecorder{rec: rec, nodes: nodes, observer: c.observer}
 	c.profile = &profileRecorder{plan: p, rec: rec, nodes: nodes, functions: functions, profiledState: &d.profiled}
 	c.warmer = &warmer{plan: p, rec: rec, nodes: nodes, load: c.load, observer: c.observer, usage: c.usage, past: past}
-	duty := &dutyTracker{rec: rec, nodes: nodes, touched: map[string][]int{}}
+	duty := &dutyTracker{rec: rec, nodes: nodes, active: map[string]fault.Injection{}}
 	c.liveness = &livenessChecker{plan: p, rec: rec, nodes: nodes, load: c.load, observer: c.observer, duty: duty, past: past, isAttached: isAttached}
 	c.audit = newAudit(p, rec, nodes)
 	c.work = &workChecker{plan: p, rec: rec, nodes: nodes, load: c.load, duty: duty, liveness: c.liveness, audit: c.audit}

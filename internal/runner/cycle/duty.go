@@ -4,7 +4,9 @@ import (
 	"slices"
 	"sync"
 
+	"chaosctl/faults/fault"
 	"chaosctl/internal/metrics/owed"
+	"chaosctl/internal/runner/injection"
 	"chaosctl/metrics/history"
 )
 
@@ -13,29 +15,29 @@ type dutyTracker struct {
 	rec   *recorder
 	nodes *nodeSet
 
-	mu       sync.Mutex       // guards the fields below
-	touched  map[string][]int // by the ID of an active fault, as in FaultWindow
+	mu       sync.Mutex                 // guards the fields below
+	active   map[string]fault.Injection // the active faults, by their IDs
 	starting []int
 }
 
-func (d *dutyTracker) faultBegan(w history.FaultWindow) {
+func (d *dutyTracker) faultBegan(w history.FaultWindow, active fault.Injection) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if !w.Killed && !w.Restarted {
-		d.touched[w.ID] = w.Touched
+		d.active[w.ID] = active
 	}
 }
 
 func (d *dutyTracker) faultEnded(w history.FaultWindow) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	delete(d.touched, w.ID)
+	delete(d.active, w.ID)
 }
 
 func (d *dutyTracker) hasActiveFault() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return len(d.touched) > 0
+	return len(d.active) > 0
 }
 
 // isUndisturbed reports whether no fault is active, and all nodes are back that will return.
@@ -47,7 +49,7 @@ func (d *dutyTracker) isUndisturbed() (is bool) {
 		lost := slices.Concat(h.GoneNodes(), h.CorruptedNodes())
 		is = h.MustServe(down) && !slices.ContainsFunc(down, func(node int) bool { return !slices.Contains(lost, node) })
 	})
-	return is && len(d.touched)+len(d.starting) == 0
+	return is && len(d.active)+len(d.starting) == 0
 }
 
 // startBegan keeps a node absent until ended is called, although its process runs.
@@ -69,7 +71,8 @@ func (d *dutyTracker) owing() []int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	absent := slices.Clone(d.starting)
-	for _, touched := range d.touched {
+	for _, active := range d.active {
+		touched := injection.Touched(active)
 		if len(touched) == 0 {
 			return nil
 		}

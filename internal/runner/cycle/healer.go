@@ -58,7 +58,7 @@ func (h *healer) keepActive(ctx context.Context, active fault.Injection, f *sche
 		return nil
 	})
 	h.cleanup.push(active.Heal)
-	h.duty.faultBegan(window)
+	h.duty.faultBegan(window, active)
 	select {
 	case <-time.After(h.plan.duration(f)):
 		if f.UntilSettled {

@@ -78,13 +78,10 @@ func (i *injection) publish(w, times history.FaultWindow) {
 	w.ID, w.Fault, w.Planned = "", i.witness.fault.String(), i.witness.fault.Duration
 	w.UntilSettled, w.Action = i.witness.fault.UntilSettled, i.witness.fault.Spec.Action
 	w.InjectStarted, w.ActiveFrom, w.HealStarted, w.Healed = times.InjectStarted, times.ActiveFrom, times.HealStarted, times.Healed
-	i.witness.mu.Lock()
-	links := slices.Clone(i.witness.links)
-	i.witness.mu.Unlock()
 	w.Requests = nil // the cycle adds them at its end
 	w.Guests = guestsOf(i.witness, w)
 	w.ReadOnlyGuests = readOnlyGuests(i.witness, w)
-	w.Touched = touched(w, links, i.witness.nodes[0].member.Config().Roles)
+	w.Touched = i.touched(w)
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	i.window = w

@@ -5,8 +5,42 @@ import (
 	"slices"
 
 	"chaosctl/cluster/lab"
+	"chaosctl/faults/fault"
+	"chaosctl/internal/sys/proxy"
 	"chaosctl/metrics/history"
 )
+
+// Touched returns FaultWindow.Touched as of now. For a fault at a request, it depends on the links that have carried one so far.
+func Touched(active fault.Injection) []int {
+	if i, ok := active.(*injection); ok {
+		return i.touched(i.Window())
+	}
+	return active.Window().Touched
+}
+
+func (i *injection) touched(w history.FaultWindow) []int {
+	roles := i.witness.nodes[0].member.Config().Roles
+	i.witness.mu.Lock()
+	links := slices.Clone(i.witness.links)
+	i.witness.mu.Unlock()
+	hasOptional := slices.ContainsFunc(roles, func(r history.Role) bool { return r.Optional })
+	if onConnections, ok := i.foreign.(interface{ Links() []proxy.Link }); ok && hasOptional {
+		links = append(links, optionalLinks(onConnections.Links(), roles)...)
+	}
+	return touched(w, links, roles)
+}
+
+// optionalLinks returns the links of a fault on connections if each has an optional end. Such a fault is no worse than the absence of those
+// nodes. Any other one touches the nodes of its window, because a held request may keep locks that other callers need.
+func optionalLinks(all []proxy.Link, roles history.Roles) (links []lab.Link) {
+	for _, l := range all {
+		if !roles.Of(l.From).Optional && !roles.Of(l.To).Optional {
+			return nil
+		}
+		links = append(links, lab.Link(l))
+	}
+	return links
+}
 
 // touched returns FaultWindow.Touched, given all links that the fault has changed. It leaves out kills and restarts, which the
 // history shows as exits, and actions, which may act on the whole cluster.

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"chaosctl/cluster/lab"
+	"chaosctl/internal/sys/proxy"
 	"chaosctl/metrics/history"
 )
 
@@ -32,6 +33,24 @@ func TestTouched(t *testing.T) {
 		"an optional peer": {between(nodes{0}, nodes{5}), nodes{5}},
 	} {
 		if got := touched(history.FaultWindow{Nodes: nodes{0}}, test.links, roles); !slices.Equal(got, test.want) {
+			t.Errorf("%s: got %v, want %v", name, got, test.want)
+		}
+	}
+}
+
+func TestFaultOnConnectionsToOptionalRoleSparesTheCaller(t *testing.T) {
+	const api, ledger, tips = 0, 1, 2
+	roles := history.Roles{{Name: "api", Count: 1}, {Name: "ledger", Count: 1}, {Name: "tips", Count: 1, Optional: true}}
+	for name, test := range map[string]struct {
+		links       []proxy.Link
+		named, want []int
+	}{
+		"a request to it":         {[]proxy.Link{{From: api, To: tips}}, []int{api, tips}, []int{tips}},
+		"named by the caller":     {[]proxy.Link{{From: api, To: tips}, {From: tips, To: api}}, []int{api}, []int{tips}},
+		"a request to another":    {[]proxy.Link{{From: api, To: ledger}}, []int{api, ledger}, []int{api, ledger}},
+		"all links of the caller": {[]proxy.Link{{From: api, To: tips}, {From: api, To: ledger}}, []int{api}, []int{api}},
+	} {
+		if got := touched(history.FaultWindow{Nodes: test.named}, optionalLinks(test.links, roles), roles); !slices.Equal(got, test.want) {
 			t.Errorf("%s: got %v, want %v", name, got, test.want)
 		}
 	}
