@@ -22,6 +22,7 @@ func (n *Node) launch(ctx context.Context, record func(launchedRun)) error {
 	wrote := make(signal, 1)
 	config.HasRun, config.Wrote = n.runs.Newest() != nil, wrote
 	config.Replaced = n.replacement.Load() != original
+	config.WasEmptied = n.wasEmptied.Swap(false)
 	output := newStartTail()
 	err := n.prepare(ctx, config)
 	if err == nil {

@@ -36,6 +36,7 @@ type Node struct {
 
 	replacement atomic.Int32               // the next step
 	membership  atomic.Pointer[Membership] // nil before the first replacement
+	wasEmptied  atomic.Bool                // as in NodeConfig
 
 	mu     sync.Mutex // guards closed, and is held while a run is launched
 	closed bool

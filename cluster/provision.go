@@ -49,6 +49,9 @@ func (n *Node) prepare(ctx context.Context, config NodeConfig) error {
 	return err
 }
 
+// MarkEmptied sets NodeConfig.WasEmptied for the next start.
+func (n *Node) MarkEmptied() { n.wasEmptied.Store(true) }
+
 func (n *Node) setup(ctx context.Context) error {
 	if p, ok := n.system.(Provisioner); ok {
 		if err := p.Setup(ctx, n.config, n.run); err != nil {

@@ -51,6 +51,7 @@ type NodeConfig struct {
 	Quorum        int           // copies per acknowledged write, including the node's own
 	QuorumTimeout time.Duration // how long a write waits for its quorum
 	Replaced      bool          // it has joined an existing cluster as a new member; only for Init, Command and Ready
+	WasEmptied    bool          // a fault has emptied Dir since the last start; only for Init
 	Roles         history.Roles // of the cluster, for Label; may be nil
 }
 

@@ -16,7 +16,17 @@ type clusterState struct {
 	values    map[string]any // that setup has saved
 	clients   *login.Pool
 	postponed map[int]postponedStart // by node
+	inits     map[int]initState      // by node
 }
+
+// initState is the result of the last init of a node.
+type initState uint8
+
+const (
+	initLeftNoFiles initState = iota // as a migration does
+	initLeftFiles
+	initUnfinished
+)
 
 // postponedStart is the first start of a node, whose after_start and ready wait for setup.
 type postponedStart struct {
@@ -37,6 +47,7 @@ func (s *clusterState) reset() {
 	s.values = map[string]any{}
 	s.clients = login.NewPool()
 	s.postponed = map[int]postponedStart{}
+	s.inits = map[int]initState{}
 }
 
 func (s *clusterState) pool() *login.Pool {
@@ -58,6 +69,18 @@ func (s *clusterState) addValues(v expand.Variables) expand.Variables {
 		return v
 	}
 	return v.WithSaved(s.values)
+}
+
+func (s *clusterState) initOf(node int) initState {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.inits[node]
+}
+
+func (s *clusterState) setInit(node int, state initState) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.inits[node] = state
 }
 
 func (s *clusterState) postpone(start postponedStart) {

@@ -14,6 +14,7 @@ import (
 	"chaosctl/cluster/custom/internal/expand"
 	"chaosctl/cluster/custom/internal/request"
 	"chaosctl/internal/sys/container"
+	"chaosctl/internal/sys/filetree"
 	"chaosctl/metrics/history"
 )
 
@@ -54,9 +55,15 @@ func (s starter) Init(ctx context.Context, n cluster.NodeConfig, run cluster.Run
 	}
 	node, path := s.topology.node(n.Index)
 	steps := s.requests.starts[path].init
-	if len(steps) == 0 || n.HasRun && hasData(n.Dir) {
+	if len(steps) == 0 || !s.needsInit(n) {
 		return nil
 	}
+	if n.HasRun && !n.Remote && hasData(n.Dir) { // programs such as initdb refuse the rest of their last attempt
+		if err := filetree.Empty(n.Dir); err != nil {
+			return err
+		}
+	}
+	s.state.setInit(n.Index, initUnfinished)
 	v := s.variables(n)
 	if err := writeFiles(v.Dir, node.Files, v); err != nil {
 		return err
@@ -67,7 +74,24 @@ func (s starter) Init(ctx context.Context, n cluster.NodeConfig, run cluster.Run
 			return fmt.Errorf("%s: %w", r.Path(), err)
 		}
 	}
-	return syncFiles(n.Dir)
+	if err := syncFiles(n.Dir); err != nil {
+		return err
+	}
+	s.state.setInit(n.Index, initLeftNoFiles)
+	if hasData(n.Dir) {
+		s.state.setInit(n.Index, initLeftFiles)
+	}
+	return nil
+}
+
+// needsInit does not take an empty folder for a lost disk. A front end may never write a file, or lose all of them in a power cut, and its
+// seed would fail on a database that has the rows already. A fault that does not declare its wipe shows by the missing files of init.
+func (s starter) needsInit(n cluster.NodeConfig) bool {
+	last := s.state.initOf(n.Index)
+	if !n.HasRun || last == initUnfinished {
+		return true
+	}
+	return (n.WasEmptied || last == initLeftFiles) && !hasData(n.Dir)
 }
 
 // awaitBackEnds delays the first start of a front end until the nodes that hold data are ready. Applications often exit without them.

@@ -39,10 +39,23 @@ func (i *injection) activate(ctx context.Context) error {
 	i.evidence.last = i.evidence.first
 	activeFrom := w.activeFrom()
 	window := i.evidence.verify(i.claim)
+	w.markEmptied(window)
 	i.publish(window, w.includeHold(window, history.FaultWindow{
 		InjectStarted: i.beganAt(window), ActiveFrom: activeFrom, HealStarted: history.Never, Healed: history.Never,
 	}))
 	return err
+}
+
+// markEmptied marks the nodes that have lost their files. An empty folder does not show that, because many nodes never write a file.
+func (w *witness) markEmptied(verified history.FaultWindow) {
+	if verified.Disk != history.DiskEmpty || !verified.Effective {
+		return
+	}
+	for _, node := range verified.Nodes {
+		if n, ok := w.nodes[node].member.(interface{ MarkEmptied() }); ok {
+			n.MarkEmptied()
+		}
+	}
 }
 
 // injectStarted is the time of the first signal if all nodes were killed through the target. Requests that are in flight
