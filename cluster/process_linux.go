@@ -41,7 +41,8 @@ type Process struct {
 	container    *container   // nil for other nodes
 	owns         func(pid int) bool
 	exited       chan struct{}
-	exit         Exit // complete once exited is closed
+	exit         Exit         // complete once exited is closed
+	firstSample  atomic.Int64 // its Unix time in nanoseconds, or 0
 
 	mu         sync.Mutex       // guards the fields below
 	ended      bool             // no process is left

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"time"
 
 	"github.com/shirou/gopsutil/v3/process"
 	"golang.org/x/sys/unix"
@@ -18,6 +19,8 @@ type Sample struct {
 	CPUSeconds  float64 // user and system time
 	OpenFiles   int     // file descriptors
 	AtFileLimit bool    // a process has used nine tenths of the file descriptors that it may have
+	// PooledFiles counts those of OpenFiles that cannot pile up, such as the tables that each process of a database keeps open.
+	PooledFiles int
 }
 
 // Sample measures the node's resource usage. It returns ErrNotRunning if the node does not run.
@@ -43,6 +46,7 @@ func (p *Process) sample(ctx context.Context) (Sample, error) {
 	defer closeAll(members)
 	var sum Sample
 	var measured []int
+	p.firstSample.CompareAndSwap(0, time.Now().UnixNano())
 	for _, m := range members {
 		s, err := m.sample(ctx)
 		if awaitEnd(0, m) {
@@ -60,6 +64,7 @@ func (p *Process) sample(ctx context.Context) (Sample, error) {
 		return Sample{}, ErrNotRunning
 	}
 	sum.RSSBytes = usage.Memory(measured)
+	sum.PooledFiles = min(sum.OpenFiles, usage.PooledFiles(measured, time.Unix(0, p.firstSample.Load())))
 	return sum, nil
 }
 

@@ -224,6 +224,8 @@ type History struct {
 	ResponseChecks []ResponseCheck `json:"response_checks,omitempty"`
 	// RepeatsLoad is set if the cycle repeats its load after a rise of resource usage. Otherwise each rise counts as a leak.
 	RepeatsLoad bool `json:"repeats_load,omitempty"`
+	// LeakNeedsOutage is set if single failed writes do not show that a node has run out of files. Earlier releases keep their verdicts.
+	LeakNeedsOutage bool `json:"leak_needs_outage,omitempty"`
 	// Checkout is the name of the folder with the description. Messages may have it, and signatures must not.
 	Checkout string `json:"checkout,omitempty"`
 	// Output holds the unusual lines of the logs of a failed cycle, in the order of time. It decides no verdict.

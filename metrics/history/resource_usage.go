@@ -14,6 +14,8 @@ type ResourceUsage struct {
 	CPUSeconds float64       `json:"cpu_s"`
 	OpenFiles  int           `json:"open_files"`
 	DiskBytes  uint64        `json:"disk_bytes"` // of its data directory
+	// PooledFiles counts those of OpenFiles that cannot pile up, such as the tables that each process of a database keeps open.
+	PooledFiles int `json:"pooled_files,omitempty"`
 	// AtFileLimit is set if a process has used nearly all file descriptors that it may have.
 	AtFileLimit bool `json:"at_file_limit,omitempty"`
 	// Repeated is set if the load was repeated without faults since the sample before, to see whether the usage keeps growing.

@@ -81,7 +81,7 @@ func risesOf(h *history.History, p Process, resource Resource) (all []Rise) {
 
 // goesOn reports whether a repetition of the load has continued the rise at half its pace, or has used half an allowance.
 func (r Rise) goesOn(h *history.History, repetition Change) bool {
-	isExhausted := repetition.Until.AtFileLimit || repetition.hasErrors && len(h.GoneNodes()) == 0
+	isExhausted := repetition.Until.AtFileLimit || repetition.endsInOutage(h) && len(h.GoneNodes()) == 0
 	if r.Resource.hasLimit && isExhausted {
 		return true
 	}

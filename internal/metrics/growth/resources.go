@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"slices"
 
+	"chaosctl/internal/metrics/owed"
 	"chaosctl/metrics/history"
 )
 
@@ -32,7 +33,7 @@ func Resources() []Resource {
 		},
 		{
 			Name: "files", Format: "%s opened %.0f more files during %d writes", free: 200, perWrite: 0.2, hasLimit: true,
-			amount: func(u history.ResourceUsage) float64 { return float64(u.OpenFiles) },
+			amount: func(u history.ResourceUsage) float64 { return float64(u.OpenFiles - u.PooledFiles) },
 		},
 	}
 }
@@ -42,25 +43,59 @@ type Change struct {
 	Resource    Resource
 	From, Until history.ResourceUsage
 	Writes      int
-
-	hasErrors bool // a request failed for another reason than its content
 }
 
 // Between compares two samples of a process.
 func (r Resource) Between(h *history.History, from, until history.ResourceUsage) Change {
 	c := Change{Resource: r, From: from, Until: until}
 	for i := range h.Operations {
-		op := &h.Operations[i]
-		if op.Kind == history.Read || op.Returned <= from.At || op.Returned > until.At {
-			continue
-		}
-		c.Writes++
-		isServed := op.Outcome == history.OK || op.NotFound || op.Mismatch
-		if !isServed && (op.Outcome == history.Unknown || op.Code == 0 || op.Code >= http.StatusInternalServerError) {
-			c.hasErrors = true
+		if c.has(&h.Operations[i]) {
+			c.Writes++
 		}
 	}
 	return c
+}
+
+// has reports whether an operation is one of the writes.
+func (c Change) has(op *history.Operation) bool {
+	return op.Kind != history.Read && op.Returned > c.From.At && op.Returned <= c.Until.At
+}
+
+// endsInOutage reports whether some kind of write failed throughout the second half of its attempts. A service stops like that at a limit
+// of its own, such as a number of connections. One that fails a request now and then has run out of nothing.
+func (c Change) endsInOutage(h *history.History) bool {
+	type tally struct{ attempts, lastFailures int }
+	kinds := map[string]tally{}
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		if !c.has(op) {
+			continue
+		}
+		kind := op.Kind.String()
+		if h.Expectations.Family == history.Applications {
+			kind = op.ID
+		}
+		t := tally{attempts: kinds[kind].attempts + 1}
+		if hasFailed(op) {
+			t.lastFailures = kinds[kind].lastFailures + 1
+		}
+		if t.lastFailures > 0 && !h.LeakNeedsOutage {
+			return true
+		}
+		kinds[kind] = t
+	}
+	for _, t := range kinds {
+		if t.lastFailures >= owed.MinAttempts && 2*t.lastFailures >= t.attempts {
+			return true
+		}
+	}
+	return false
+}
+
+// hasFailed reports whether a request failed for another reason than its content.
+func hasFailed(op *history.Operation) bool {
+	isServed := op.Outcome == history.OK || op.NotFound || op.Mismatch
+	return !isServed && (op.Outcome == history.Unknown || op.Code == 0 || op.Code >= http.StatusInternalServerError)
 }
 
 // Amount is negative if the usage has fallen.

@@ -101,3 +101,41 @@ func TestFilesThatAreClosedAfterAWhilePass(t *testing.T) {
 		f.run().want(metrics.Pass, "growth")
 	})
 }
+
+func TestOpenTablesOfAPoolPass(t *testing.T) {
+	simulate(t, "none", func(_ *testing.T, f *fixture) {
+		f.use(func(writes, _ int) (int, int) { return 0, 4 * writes })
+		sample := f.lab.OnSample
+		f.lab.OnSample = func() cluster.Sample {
+			s := sample()
+			s.PooledFiles = s.OpenFiles
+			return s
+		}
+		f.run().want(metrics.Pass, "growth")
+	})
+}
+
+func TestOnlyAnOutageShowsThatFilesHaveRunOut(t *testing.T) {
+	for name, test := range map[string]struct {
+		fails func(write int64) bool
+		want  metrics.Verdict
+	}{
+		"one write in 30 fails": {func(write int64) bool { return write%30 == 0 }, metrics.Pass},
+		"all later writes fail": {func(write int64) bool { return write > 170 }, metrics.Fail},
+	} {
+		simulate(t, "none", func(t *testing.T, f *fixture) {
+			f.use(func(writes, _ int) (int, int) { return 0, min(4*writes, 600) })
+			var writes atomic.Int64
+			count := f.store.OnWrite
+			f.store.OnWrite = func(ctx context.Context, n *fakelab.Node, w cluster.Write) *cluster.WriteResult {
+				if test.fails(writes.Add(1)) {
+					return &cluster.WriteResult{Outcome: cluster.Refused, Code: 503}
+				}
+				return count(ctx, n, w)
+			}
+			if got := f.run().finding("growth"); got.Verdict != test.want {
+				t.Errorf("%s: %+v, want %v", name, got, test.want)
+			}
+		})
+	}
+}

@@ -93,6 +93,7 @@ func (p *plan) newHistory() history.History {
 	h.ChecksDeadNodes = true
 	h.Expectations.Generated = p.isGenerated
 	h.RepeatsLoad = h.Expectations.HasProbes() && p.settings.Guarantees.Bounded
+	h.LeakNeedsOutage = h.RepeatsLoad
 	h.Checkout = p.checkout
 	h.Unstated = slices.DeleteFunc(slices.Clone(p.unstated), func(key string) bool { // a flag may state it
 		g := p.settings.Guarantees

@@ -36,6 +36,7 @@ func (s *usageSampler) sample(ctx context.Context) {
 			s.samples = append(s.samples, history.ResourceUsage{
 				Node: history.NodeName(i), At: at, PID: n.Process().PID(),
 				DiskBytes: u.DiskBytes, RSSBytes: u.RSSBytes, CPUSeconds: u.CPUSeconds, OpenFiles: u.OpenFiles, AtFileLimit: u.AtFileLimit,
+				PooledFiles: u.PooledFiles,
 			})
 		}
 	})
