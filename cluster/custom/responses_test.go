@@ -137,3 +137,20 @@ func TestEmptyResponseBreaksAlways(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 }
+
+func TestAlwaysDoesNotOrderByTypes(t *testing.T) {
+	t.Parallel()
+	for balance, want := range map[string]struct{ isWrong, isUndecided bool }{
+		`5`: {}, `-5`: {isWrong: true}, `"-5.00"`: {isUndecided: true}, `[-5]`: {isUndecided: true},
+	} {
+		app := openApp(t, "operations: {o: {request: PUT /, always: .balance >= 0}}", func(w http.ResponseWriter, _ *http.Request) {
+			fmt.Fprintf(w, `{"balance": %s}`, balance)
+		})
+		var got exchange.Check
+		ctx := exchange.WithChecks(t.Context(), func(c exchange.Check) { got = c })
+		app.system.(application.Server).Perform(ctx, app.node, application.Call{Name: "o", Seed: 1}, nil)
+		if !got.IsAlways || (got.Err != nil) != want.isWrong || strings.Contains(got.Problem, "tonumber") != want.isUndecided {
+			t.Errorf("%s: got %+v", balance, got)
+		}
+	}
+}

@@ -1,6 +1,8 @@
 package check
 
 import (
+	"slices"
+
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
@@ -30,6 +32,11 @@ func wrongResponses(x *Cycle) metrics.Finding {
 		if c.Wrong > 0 && (first == nil || c.At < first.At) {
 			first = &x.ResponseChecks[i]
 		}
+	}
+	undecided := slices.IndexFunc(x.ResponseChecks, func(c history.ResponseCheck) bool { return c.Problem != "" })
+	if first == nil && undecided >= 0 {
+		c := x.ResponseChecks[undecided]
+		return Inconclusive("the always of %s could not be evaluated: %s", clean(c.Request, maxKey), clean(c.Problem, 2*maxError))
 	}
 	if first == nil {
 		return withNumber(pass(responses > 0), "responses", responses)

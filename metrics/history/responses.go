@@ -9,6 +9,8 @@ type ResponseCheck struct {
 	Always    bool `json:"always,omitempty"`
 	Responses int  `json:"responses"`
 	Wrong     int  `json:"wrong"`
+	// Problem says why the condition could not be applied to a response.
+	Problem string `json:"problem,omitempty"`
 
 	// Of the first wrong response:
 	Node  int           `json:"node,omitempty"`

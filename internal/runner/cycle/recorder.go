@@ -130,6 +130,7 @@ func (r *recorder) addResponseCheck(c exchange.Check) {
 		}
 		sum := &h.ResponseChecks[i]
 		sum.Responses++
+		sum.Problem = cmp.Or(sum.Problem, c.Problem)
 		if c.Err == nil {
 			return
 		}

@@ -6,8 +6,9 @@ import "context"
 type Check struct {
 	Path     string // as in Exchange
 	Node     int
-	IsAlways bool  // no fault excuses a wrong response
-	Err      error // nil if the condition holds
+	IsAlways bool   // no fault excuses a wrong response
+	Err      error  // nil unless the response is wrong
+	Problem  string // why the condition could not be applied
 }
 
 type checksKey struct{}

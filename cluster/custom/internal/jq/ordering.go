@@ -1,6 +1,7 @@
 package jq
 
 import (
+	"errors"
 	"fmt"
 	"reflect"
 
@@ -8,6 +9,9 @@ import (
 )
 
 const compareFunction = "_checked_compare"
+
+// ErrUnlikeTypes ends the error of a comparison that CompileStrict refuses.
+var ErrUnlikeTypes = errors.New("select one number, or use tonumber or length")
 
 // CompileStrict is Compile for a program whose comparisons must not be decided by types alone.
 //
@@ -55,7 +59,7 @@ func checkOrdering(q *gojq.Query) {
 func checkedCompare(_ any, sides []any) any {
 	for i, side := range sides {
 		if gojq.TypeOf(sides[1-i]) == "number" && isUnlikeNumber(side) {
-			return fmt.Errorf("it compares the %s %.60s with a number: select one number, or use tonumber or length", gojq.TypeOf(side), Encode(side))
+			return fmt.Errorf("it compares the %s %.60s with a number: %w", gojq.TypeOf(side), Encode(side), ErrUnlikeTypes)
 		}
 	}
 	return gojq.Compare(sides[0], sides[1])

@@ -68,7 +68,7 @@ func Compile(place Place, path string, spec Spec, defaults Defaults) *Request {
 	}
 	ofResponse := []string{headersVariable, statusVariable}
 	ofCondition := ofResponse
-	compileCondition := jq.Compile
+	compileCondition := jq.Compile // a released expect may rely on the order of jq's types
 	if r.rules.category == invariant {
 		compileCondition = jq.CompileStrict
 		ofCondition = slices.Concat(ofResponse, Lists(), []string{OperationVariable})
@@ -77,7 +77,10 @@ func Compile(place Place, path string, spec Spec, defaults Defaults) *Request {
 		r.isOfWorkload = true
 		ofCondition = slices.Concat(ofResponse, []string{requestVariable})
 	}
-	for key, text := range map[string]string{"always": spec.Always, "expect": spec.Expect, "result": spec.Result} {
+	if spec.Always != "" {
+		r.programs["always"] = jq.CompileStrict(spec.Always, ofCondition...)
+	}
+	for key, text := range map[string]string{"expect": spec.Expect, "result": spec.Result} {
 		if text != "" {
 			r.programs[key] = compileCondition(text, ofCondition...)
 		}

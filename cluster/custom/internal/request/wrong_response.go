@@ -3,6 +3,7 @@ package request
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"maps"
 	"net/http"
 
@@ -34,12 +35,18 @@ func describeRequest(v expand.Variables) string {
 
 // checkAlways checks and reports the condition always. A program that does not fit a complete response is broken too. If neither its
 // length nor its syntax shows that a body is complete, a fault may have cut it off, so that only a false result counts.
+//
+// A comparison that types alone would decide is a mistake of the description. It blames neither the service nor the request.
 func checkAlways(ctx context.Context, got Response, c Call) error {
 	program := got.request.programs["always"]
 	if program == nil {
 		return nil
 	}
 	err := condition{program: program}.check(ctx, got, c)
+	if errors.Is(err, jq.ErrUnlikeTypes) {
+		report(ctx, exchange.Check{Path: got.request.path, Node: c.Variables.Node, IsAlways: true, Problem: err.Error()})
+		return nil
+	}
 	isComplete := got.Header.Get("Content-Length") != "" || got.Code == http.StatusNoContent || json.Valid([]byte(got.Text))
 	isDecided := err == nil || IsFailure(err) || isComplete
 	report(ctx, exchange.Check{Path: got.request.path, Node: c.Variables.Node, IsAlways: isDecided, Err: err})
