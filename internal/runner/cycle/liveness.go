@@ -76,7 +76,8 @@ func (l *livenessChecker) config(namespace string) liveness.Config {
 		Traits:       l.plan.traits,
 		Invariants:   l.invariants(),
 		Limit:        s.recoveryLimit(),
-		IsJudged:     s.MaxRecovery > 0,
+		IsJudged:     s.MaxRecovery > 0 && !l.plan.losesData(), // a loss may break any operation for good
+		MayDecline:   l.plan.losesData() && l.plan.workload.Family == history.Applications,
 		Interval:     time.Duration(float64(time.Second) / s.ProbeRate),
 		IsBrief:      l.past.hasFinished && l.past.wasShort && !l.plan.isGenerated,
 		IsSparse:     l.plan.hasBursts(),
@@ -92,16 +93,15 @@ func (l *livenessChecker) config(namespace string) liveness.Config {
 }
 
 func (l *livenessChecker) takesSample() bool {
-	return !l.plan.losesData() && (!l.past.hasFinished || l.rec.elapsed() > shortCycle)
+	return !l.past.hasFinished || l.rec.elapsed() > shortCycle
 }
 
-// recovered denies the fault of a control for losses, whose refusals need no explanation.
 func (l *livenessChecker) recovered() (at time.Duration, hasHadFault bool) {
 	l.rec.withHistory(func(h *history.History) {
 		at = h.UndisturbedFrom(l.rec.elapsed())
 		hasHadFault = len(h.FaultWindows)+len(h.PrecededBy) > 0
 	})
-	return at, hasHadFault && !l.plan.losesData()
+	return at, hasHadFault
 }
 
 // known returns what earlier cycles of the same shape have learned. Only a new cluster adds to that.
@@ -189,6 +189,12 @@ func (l *livenessChecker) await(ctx context.Context) {
 // hasTimedOut reports whether a check has waited in vain for a whole limit, after some time of the cycle.
 func hasTimedOut(checks []history.LivenessCheck, since, limit time.Duration) bool {
 	isInVain := func(w history.LivenessWait) bool { return !w.Served && w.Until-max(w.From, since) >= limit }
+	return slices.ContainsFunc(checks, func(c history.LivenessCheck) bool { return slices.ContainsFunc(c.Waits, isInVain) })
+}
+
+// hasBrokenUser reports whether a user has waited in vain. A permitted loss may excuse that, but the next cycle would not know of it.
+func hasBrokenUser(checks []history.LivenessCheck) bool {
+	isInVain := func(w history.LivenessWait) bool { return w.OfUser && !w.Served }
 	return slices.ContainsFunc(checks, func(c history.LivenessCheck) bool { return slices.ContainsFunc(c.Waits, isInVain) })
 }
 

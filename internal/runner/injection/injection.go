@@ -39,10 +39,23 @@ func (i *injection) activate(ctx context.Context) error {
 	i.evidence.last = i.evidence.first
 	activeFrom := w.activeFrom()
 	window := i.evidence.verify(i.claim)
+	w.markEmptied(window)
 	i.publish(window, w.includeHold(window, history.FaultWindow{
 		InjectStarted: i.beganAt(window), ActiveFrom: activeFrom, HealStarted: history.Never, Healed: history.Never,
 	}))
 	return err
+}
+
+// markEmptied marks the nodes that have lost their files. An empty folder does not show that, because many nodes never write a file.
+func (w *witness) markEmptied(verified history.FaultWindow) {
+	if verified.Disk != history.DiskEmpty || !verified.Effective {
+		return
+	}
+	for _, node := range verified.Nodes {
+		if n, ok := w.nodes[node].member.(interface{ MarkEmptied() }); ok {
+			n.MarkEmptied()
+		}
+	}
 }
 
 // injectStarted is the time of the first signal if all nodes were killed through the target. Requests that are in flight
@@ -78,13 +91,10 @@ func (i *injection) publish(w, times history.FaultWindow) {
 	w.ID, w.Fault, w.Planned = "", i.witness.fault.String(), i.witness.fault.Duration
 	w.UntilSettled, w.Action = i.witness.fault.UntilSettled, i.witness.fault.Spec.Action
 	w.InjectStarted, w.ActiveFrom, w.HealStarted, w.Healed = times.InjectStarted, times.ActiveFrom, times.HealStarted, times.Healed
-	i.witness.mu.Lock()
-	links := slices.Clone(i.witness.links)
-	i.witness.mu.Unlock()
 	w.Requests = nil // the cycle adds them at its end
 	w.Guests = guestsOf(i.witness, w)
 	w.ReadOnlyGuests = readOnlyGuests(i.witness, w)
-	w.Touched = touched(w, links, i.witness.nodes[0].member.Config().Roles)
+	w.Touched = i.touched(w)
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	i.window = w

@@ -29,12 +29,13 @@ type Config struct {
 	List       func(ctx context.Context, node int) error // may be nil
 	Invariants []load.Step
 
-	Limit    time.Duration // for a recovery
-	IsJudged bool          // otherwise the checks only wait for writes, so that the cycle can go on
-	Interval time.Duration // between two attempts at one node
-	IsBrief  bool          // as in load.Check
-	IsSparse bool          // periods are many and short: the first check begins later, and a failed one is not repeated
-	IsPaced  bool          // the interval also follows a success
+	Limit      time.Duration // for a recovery
+	IsJudged   bool          // otherwise the checks only wait for writes, so that the cycle can go on
+	MayDecline bool          // a refusal of the application also ends that wait
+	Interval   time.Duration // between two attempts at one node
+	IsBrief    bool          // as in load.Check
+	IsSparse   bool          // periods are many and short: the first check begins later, and a failed one is not repeated
+	IsPaced    bool          // the interval also follows a success
 
 	Elapsed func() time.Duration
 	// Owing returns the nodes that owe service now. Survivors returns those that would without the active faults.
@@ -83,6 +84,7 @@ type Monitor struct {
 	period     period
 	hasGivenUp bool
 	refused    map[string]bool // the operations that have been declined for a whole limit
+	users      *users
 }
 
 // period is a time in which the same nodes owe service.
@@ -95,7 +97,7 @@ type period struct {
 
 // Start learns which node serves which operation. Call it before the first fault.
 func Start(ctx context.Context, config Config) *Monitor {
-	m := &Monitor{config: config, demands: make(chan demand), turn: make(chan struct{}, 1), refused: map[string]bool{}}
+	m := &Monitor{config: config, demands: make(chan demand), turn: make(chan struct{}, 1), refused: map[string]bool{}, users: newUsers()}
 	m.baseline = newBaseline(&m.config)
 	c := m.newCheck(ctx, load.BeforeLoad, period{})
 	if config.IsJudged {
@@ -232,7 +234,7 @@ func (m *Monitor) run(ctx context.Context, c *check, nodes func() []int, do func
 func (m *Monitor) newCheck(ctx context.Context, occasion load.Occasion, p period) *check {
 	now := m.config.Elapsed()
 	c := &check{
-		config: &m.config, baseline: m.baseline, requests: &m.requests, refused: m.refused, period: p,
+		config: &m.config, baseline: m.baseline, requests: &m.requests, refused: m.refused, users: m.users, period: p,
 		view: newView(ctx, &m.config, occasion), evidence: newEvidence(now), from: now,
 	}
 	if p.checkedAt == history.Never {
