@@ -22,7 +22,7 @@ func applySurvey(s *Summary, survey *profile.Survey) {
 	const margin, step = 2, 5 * time.Second // the next start may be slower
 	needed := (margin*time.Duration(survey.SweepMS)*time.Millisecond + step).Truncate(step)
 	s.Verdict = Merge(s.Verdict, Inconclusive)
-	s.Reasons = append(s.Reasons, fmt.Sprintf("no fault has hit a request between roles: the search needs --for %v or more", needed))
+	s.Reasons = append(s.Reasons, fmt.Sprintf("no finished cycle has hit a request between roles: the search needs --for %v or more", needed))
 }
 
 func (s *Summary) addFitted(survey profile.Survey) {

@@ -37,3 +37,20 @@ func TestRepeatedCycleRunsBesideFewerClusters(t *testing.T) {
 		}
 	}
 }
+
+func TestNoClusterIsAddedWhileAnApplicationStarts(t *testing.T) {
+	h := newHeadroom()
+	h.at = time.Now()
+	h.awaitsStarts = true
+	start := delivery{from: &try{}, Event: event.Event{Type: event.StageStarted, Stage: "start"}}
+	warmUp := delivery{from: start.from, Event: event.Event{Type: event.StageStarted, Stage: "warmup"}}
+	for i, step := range []struct {
+		delivery
+		want bool
+	}{{start, false}, {warmUp, true}, {delivery{from: &try{}, Event: start.Event}, false}} {
+		h.observe(step.delivery, 2)
+		if got := h.update(h.at.Add(time.Second), 0, 2, 2); got != step.want {
+			t.Errorf("step %d: a third cluster is admitted: %v", i, got)
+		}
+	}
+}

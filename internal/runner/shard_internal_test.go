@@ -48,7 +48,7 @@ func TestEachCycleKnowsTheLaterSchedules(t *testing.T) {
 			isChecked = len(e.Record.PrecededBy) == 1 && len(r.Later) == 1
 		}
 	}
-	s.run(t.Context(), r, nil)
+	s.run(t.Context(), nil, r, nil)
 	if err := r.Lab.Close(); err != nil || !isChecked {
 		t.Errorf("the second cycle of a cluster does not know the third: %v", err)
 	}

@@ -56,14 +56,26 @@ func repeatAlone(ctx, goesOn context.Context, bursts *clients.Bursts, operation 
 }
 
 // awaitSoloAck takes the place of a burst before a round whose operation runs alone. It reports whether the first client has got a change
-// acknowledged within the recovery limit. It gives up at once if the cycle has failed already.
-func (c *chain) awaitSoloAck(ctx context.Context, bursts *clients.Bursts, hasFailed func() bool) (isAcked bool) {
-	limited, cancel := context.WithTimeout(ctx, c.plan.settings.recoveryLimit())
+// acknowledged. If that takes long, the liveness check takes over, because only its wait can prove an outage.
+func (c *chain) awaitSoloAck(ctx context.Context, bursts *clients.Bursts, hasFailed func() bool) bool {
+	if c.trySoloAck(ctx, bursts, hasFailed) {
+		return true
+	}
+	isServing := !hasFailed() && c.guard.check(ctx, c.plan.roles.Serving(c.plan.settings.Nodes))
+	return isServing && c.trySoloAck(ctx, bursts, hasFailed)
+}
+
+func (c *chain) trySoloAck(ctx context.Context, bursts *clients.Bursts, hasFailed func() bool) (isAcked bool) {
+	const triesPerLimit = 5
+	limit := c.plan.settings.recoveryLimit()
+	resting, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	if !bursts.Rest(limited) {
+	if !bursts.Rest(resting) {
 		return false
 	}
-	repeatAlone(ctx, limited, bursts, schedule.AnyOperation, func(op history.Operation) bool {
+	trying, stop := context.WithTimeout(ctx, limit/triesPerLimit)
+	defer stop()
+	repeatAlone(ctx, trying, bursts, schedule.AnyOperation, func(op history.Operation) bool {
 		isAcked = op.Outcome == history.OK && op.Kind != history.Read
 		return isAcked || hasFailed()
 	})

@@ -67,7 +67,8 @@ func writeChain(s *service, first *target, avoided avoidance, remaining time.Dur
 	isRejected := map[*target]bool{}
 	suits := func(t *target) bool {
 		mayMissAgain := t.burst >= s.tuning.HeavyBurst && t.pending > 0 && t.hits == 0 // each miss costs a whole burst
-		return t.setup == first.setup && !mayMissAgain && !isRejected[t] && s.timeFor(t) <= remaining-c.cycle.plannedTime()
+		fits := s.timeFor(t) <= remaining-c.cycle.plannedTime()
+		return t.setup == first.setup && !mayMissAgain && !isRejected[t] && fits && !s.table.costsMore(t, first)
 	}
 	limit := scale(s.speed.chainTime(), min(1, cmp.Or(first.activity().share, 1))) // or one chain would exceed its share of a short search
 	for len(c.cycle.moves) < length && c.cycle.plannedTime() < limit {

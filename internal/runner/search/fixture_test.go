@@ -56,6 +56,7 @@ func withOffers(t *testing.T, c search.Config) search.Config {
 // campaign runs a generator against a service that shows fixed profiles, and on which faults usually have an effect.
 type campaign struct {
 	usual, filled profile.Profile
+	survey        profile.Survey
 	functions     []profile.Function
 	functionGaps  []string
 	failsAt       string // the cycle ends at a fault with this text
@@ -72,23 +73,36 @@ func (c *campaign) run(t *testing.T, config search.Config, clusters int) *campai
 	g := search.New(config)
 	for range clusters {
 		first := len(c.schedules)
-		for _, next := range g.Next(config.For, search.MaxCycles) {
-			s, err := schedule.Parse(config.Kinds, next.Schedule)
-			if err = errors.Join(err, s.CheckNodes(cmp.Or(s.Nodes, config.Nodes)), s.CheckQuorum(config.Quorum)); err != nil {
-				t.Fatalf("%s: %v", next.Schedule, err)
-			}
-			c.schedules = append(c.schedules, s)
-			c.tried = append(c.tried, g.Learn(next, c.record(s, next.Observes))...)
-			c.seen = append(c.seen, g.TakeNewTargets()...)
+		cycles := g.Next(config.For, search.MaxCycles)
+		c.runCycles(t, config, g, cycles)
+		if len(cycles) > 0 && cycles[0].Observes == profile.Operations {
+			c.runCycles(t, config, g, g.Continue(cycles[0], config.For, search.MaxCycles-1))
 		}
 		c.clusters = append(c.clusters, c.schedules[first:])
 	}
 	return c
 }
 
+func (c *campaign) runCycles(t *testing.T, config search.Config, g *search.Generator, cycles []search.Cycle) {
+	t.Helper()
+	for _, next := range cycles {
+		s, err := schedule.Parse(config.Kinds, next.Schedule)
+		if err = errors.Join(err, s.CheckNodes(cmp.Or(s.Nodes, config.Nodes)), s.CheckQuorum(config.Quorum)); err != nil {
+			t.Fatalf("%s: %v", next.Schedule, err)
+		}
+		c.schedules = append(c.schedules, s)
+		c.tried = append(c.tried, g.Learn(next, c.record(s, next.Observes))...)
+		c.seen = append(c.seen, g.TakeNewTargets()...)
+	}
+}
+
 func (c *campaign) record(s schedule.Schedule, observes profile.Subject) metrics.Record {
 	r := metrics.Record{Cycle: len(c.schedules), Verdict: metrics.Pass}
 	for i := range s.Rounds {
+		if s.Rounds[i].Operation() != "" { // its fault ends at the first hit
+			r.DurationMS += 100
+			continue
+		}
 		r.DurationMS += metrics.Milliseconds(s.Length(i)+s.CrashPoints) + 500 + float64(2*s.Burst)
 	}
 	for i, f := range s.Faults() {
@@ -104,6 +118,9 @@ func (c *campaign) record(s schedule.Schedule, observes profile.Subject) metrics
 		}
 	}
 	switch {
+	case observes == profile.Operations:
+		r.Control = true
+		r.Profile = &profile.Profile{Links: c.usual.Links, Requests: c.usual.Requests, Survey: &c.survey}
 	case observes == profile.Functions:
 		r.Profile = &profile.Profile{Functions: c.functions, Gaps: c.functionGaps}
 	case observes == profile.StepsAndLinks && s.Burst > 0:
@@ -156,7 +173,9 @@ func store() *campaign {
 }
 
 func thorough(t *testing.T, seed uint64, nodes int, roles history.Roles) search.Config {
-	c := config(t, search.Settings{TestsPromises: true, Heavy: true}, seed, nodes, roles)
+	settings := search.Settings{TestsPromises: true, Heavy: true, Surveys: len(roles) > 1, FitsClients: true, FitsLimits: true}
+	c := config(t, settings, seed, nodes, roles)
+	c.Concurrency = 8
 	c.Guarantees = history.Guarantees{Durable: true}
 	c.MaxRecovery = 5 * time.Second
 	return c

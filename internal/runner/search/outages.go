@@ -100,9 +100,13 @@ func (o *outages) addOutages(role string) {
 
 // addHang follows the cycles for the guarantees, because it needs no restart.
 func (o *outages) addHang(role string, k *kind) {
-	if k != nil {
-		o.addOnce(outageOf(profile.HangPrefix+role, k, o.cluster.members(role), o.duration()), promised)
+	if k == nil {
+		return
 	}
+	t := outageOf(profile.HangPrefix+role, k, o.cluster.members(role), o.duration())
+	t.priority = promised
+	t.isOnce = true
+	o.table.add(t, observing)
 }
 
 // addOnce skips a known target, and keeps the order of the others. A very short search needs its time for the everyday faults.

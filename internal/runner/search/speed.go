@@ -26,6 +26,7 @@ const changeTime = 2 * time.Millisecond
 
 func (s *speed) addSurvey(survey profile.Survey) {
 	s.setUp = time.Duration(survey.StartMS) * time.Millisecond
+	s.start = s.setUp
 	var sum time.Duration
 	for _, o := range survey.Operations {
 		latency := time.Duration(o.LatencyMS) * time.Millisecond

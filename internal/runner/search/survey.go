@@ -38,15 +38,19 @@ func surveyCycle(s *service) Cycle {
 	return writeChain(s, s.table.add(t, observing), nil, s.For)
 }
 
-// Foresee returns the schedules for which the cluster of the survey must be prepared, so that it can also test the guarantees.
+// Foresee returns the schedules for which the cluster of the survey must be prepared, so that it can also test the guarantees and the
+// links. Hooks for other faults would slow down the operations that the survey measures.
 func (g *Generator) Foresee() (schedules []string) {
-	cut := g.kindFor(fault.OnSync)
-	if cut == nil || !g.Guarantees.Durable || g.Guarantees.Unsynced {
-		return nil
+	for _, k := range g.suiting(fault.OnLink) {
+		if k.offers[0].Nodes == 0 && g.cluster.hasDifferentRoles() {
+			schedules = append(schedules, k.first().Brief())
+		}
 	}
-	m := &move{chain: &chain{service: g.service}, size: g.Nodes}
-	m.put(m.aimed(cut.first(), m.holders("all")), 0)
-	return []string{formatRound(m.entries)}
+	if cut := g.kindFor(fault.OnSync); cut != nil && g.Guarantees.Durable && !g.Guarantees.Unsynced {
+		m := &move{chain: &chain{service: g.service}, size: g.Nodes}
+		schedules = append(schedules, m.aimed(cut.first(), m.holders("all")).Brief())
+	}
+	return schedules
 }
 
 // fit is the load and the recovery limit that suit the measured service.

@@ -32,9 +32,9 @@ const (
 // damage, so its last round has the guilty operation, request and outcome.
 type sweep struct {
 	*service
-	targets     []*target // in their order
-	mainChanges int       // the number of the first ones that are such tries
-	cycles      int       // that it has begun
+	targets []*target // in their order
+	urgent  int       // the number of those in the stage mainChanges
+	cycles  int       // that it has begun
 }
 
 // sweepTry is one outcome at one request of one operation.
@@ -46,11 +46,6 @@ type sweepTry struct {
 
 	isRepetition bool // an earlier try has the request in another operation, or at an earlier occurrence
 	position     int  // of the request among those of its link and class
-}
-
-// isMainChange reports whether the try is among the most promising ones.
-func (t sweepTry) isMainChange() bool {
-	return t.place.rank == changes && !t.isRepetition && !t.outcome.isMinor
 }
 
 // untilDone returns the time from the start of the operation until its work is done.
@@ -66,6 +61,7 @@ func (t sweepTry) duration() time.Duration {
 // cheapOutcome costs at most a connection, and its caller learns it at once.
 type cheapOutcome struct {
 	tactic  *tactic
+	variant int
 	error   string // of a server; empty for the other outcomes
 	order   int    // among those of its request
 	isMinor bool   // callers mostly treat it like an earlier one
@@ -79,7 +75,7 @@ func (w *sweep) add(r metrics.Record) {
 	}
 	needed := time.Duration(r.DurationMS * float64(time.Millisecond))
 	for _, try := range tries {
-		if try.isMainChange() && try.outcome.order == 0 {
+		if try.stage() == mainChanges && try.outcome.order == 0 {
 			needed += try.duration()
 		}
 	}
@@ -92,8 +88,8 @@ func (w *sweep) add(r metrics.Record) {
 		t := try.target(w.service)
 		t.rank = rank
 		w.targets = append(w.targets, w.table.add(t, sweeping))
-		if try.isMainChange() {
-			w.mainChanges++
+		if try.stage() == mainChanges {
+			w.urgent++
 		}
 	}
 }
@@ -159,26 +155,43 @@ func (p requestPlace) cheapOutcomes(s *service) (all []cheapOutcome) {
 			all = slices.Insert(all, place, cheapOutcome{tactic: t, error: name, isMinor: i > 0})
 		}
 	}
+	for _, t := range p.tactics(s, p.quickTypes()...) { // a reset raises another exception than a FIN
+		for variant := 1; variant < len(t.variants); variant++ {
+			all = append(all, cheapOutcome{tactic: t, variant: variant, isMinor: true})
+		}
+	}
 	for i := range all {
 		all[i].order = i
 	}
 	return all
 }
 
-// compareTries puts the changes first, then the reads and the handshakes. Each request of a class gets one outcome before any gets a
-// second, and the links take turns. The tries that resemble earlier ones come last.
-func compareTries(a, b sweepTry) int {
-	similarity := func(t sweepTry) int {
-		switch {
-		case t.isRepetition && t.place.rank != changes:
-			return 2
-		case t.isRepetition, t.outcome.isMinor:
-			return 1
-		}
-		return 0
+// The stages of a sweep, in their order.
+const (
+	mainChanges   = iota // the main outcomes of each change
+	minorChanges         // its other outcomes, and the main ones of its repetitions
+	mainOthers           // the main outcomes of each read and handshake
+	similarOthers        // all the rest
+)
+
+func (t sweepTry) stage() int {
+	isChange := t.place.rank == changes
+	isMain := !t.isRepetition && !t.outcome.isMinor
+	switch {
+	case isChange && isMain:
+		return mainChanges
+	case isChange && t.isRepetition != t.outcome.isMinor:
+		return minorChanges
+	case isMain:
+		return mainOthers
 	}
+	return similarOthers
+}
+
+// compareTries gives each request of a class one outcome before any gets a second, and lets the links take turns.
+func compareTries(a, b sweepTry) int {
 	return cmp.Or(
-		similarity(a)-similarity(b),
+		a.stage()-b.stage(),
 		a.place.rank-b.place.rank,
 		a.outcome.order-b.outcome.order,
 		a.position-b.position,
@@ -190,7 +203,8 @@ func (t sweepTry) target(s *service) target {
 	if t.outcome.error != "" {
 		suffix = ", " + t.outcome.error
 	}
-	one := t.place.target(s, t.outcome.tactic, suffix, t.write)
+	one := t.place.target(s, t.outcome.tactic, suffix, nil)
+	one.write = t.write
 	one.setup = setup{workload: one.workload, isSolo: true}
 	one.round = sharedRound{}
 	one.request = t.place.String()
@@ -199,7 +213,8 @@ func (t sweepTry) target(s *service) target {
 	return one
 }
 
-func (t sweepTry) write(m *move, f fault.Fault) {
+func (t sweepTry) write(m *move) {
+	f := t.outcome.tactic.variants[t.outcome.variant]
 	patience := max(waitFor(m.target), 2*t.untilDone())
 	f = m.with(m.aimed(f, m.cluster.selector(t.place.From)), params{
 		"request": t.place.Name, "peers": m.cluster.selector(t.place.To), "direction": "out",
@@ -228,7 +243,7 @@ func (w *sweep) limitHeadStart(remaining time.Duration) {
 	hasCycles := w.Cycles == 0 || w.cycles < max(1, w.Cycles/(2*headStartShare))
 	isEarly := w.For-remaining < headStart || w.cycles == 0
 	for i, t := range w.targets {
-		hasTime := isEarly && i < w.mainChanges || t.activity().spent < headStart
+		hasTime := isEarly && i < w.urgent || t.activity().spent < headStart
 		t.priority = everyday
 		if hasTime && hasCycles {
 			t.priority = swept

@@ -200,6 +200,11 @@ func (tb *table) next(accepts func(*target) bool) *target {
 	return tb.choose(func(t *target) bool { return !t.isOnce && accepts(t) })
 }
 
+// costsMore reports whether a target must wait for a turn of its own, and not join the chain of a cheaper one.
+func (tb *table) costsMore(t, other *target) bool {
+	return tb.price != nil && tb.price(t) > tb.price(other)+time.Second
+}
+
 // choose returns a target of the activity that would be furthest behind even after its try, as in weighted fair queueing.
 //
 // Suppose that a restart takes 8 s, and a reset of connections no time. With equal shares, the faults on links then get 8 s before the

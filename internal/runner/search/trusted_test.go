@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"chaosctl/internal/metrics/profile"
-	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/runner/search"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
@@ -30,37 +29,39 @@ func TestTrustedRoleKeepsItsFilesAndFunctions(t *testing.T) {
 	}
 }
 
-// firstMinute returns the cycles that one cluster after the other finishes within a minute.
-func firstMinute(t *testing.T, c *campaign, roles history.Roles) *campaign {
+// firstClusters returns the cycles of the clusters that an idle host runs within about half a minute.
+func firstClusters(t *testing.T, c *campaign, roles history.Roles) *campaign {
 	t.Helper()
-	const overhead = 3 * time.Second
 	config := thorough(t, 1, roles.Size(), roles)
 	config.For = 3 * time.Minute
-	c.run(t, config, 15)
-	var elapsed time.Duration
-	c.schedules = slices.DeleteFunc(c.schedules, func(s schedule.Schedule) bool {
-		elapsed += s.Length(0) + overhead
-		return elapsed > time.Minute
-	})
-	return c
+	config.Elastic = true
+	return c.run(t, config, 15)
 }
 
 func TestDependenciesAreDownAndHangEarly(t *testing.T) {
 	roles := append(applicationRoles(), history.Role{Name: "broker", Count: 1, Trusted: true})
-	firstMinute(t, application(), roles).want(t,
-		`(?m)^kill\(node=2\+5,down=12s\) with`, `(?m)^pause\(node=2,for=12s\) and after 0s pause\(node=5,for=12s\) with|^pause\(node=2\+5,for=12s\) with`)
+	firstClusters(t, application(), roles).want(t, `(?m)^kill\(node=2,down=12s\) with`, `(?m)^kill\(node=5,down=12s\) with`)
+}
+
+func TestShortSearchLetsEachDependencyHangAlone(t *testing.T) {
+	roles := append(applicationRoles(), history.Role{Name: "broker", Count: 1, Trusted: true})
+	config := thorough(t, 1, roles.Size(), roles)
+	config.For = 25 * time.Second
+	application().run(t, config, 4).want(t,
+		`(?m)^pause\(node=2,for=7s\) with`, `(?m)^pause\(node=5,for=7s\) with`, `(?m)^partition\(nodes=4,for=7s\) with`)
 }
 
 func TestDependencyWithAStandbyFailsOverEarly(t *testing.T) {
 	roles := applicationRoles()
 	roles[1].Count = 2
 	roles[1].Trusted = true
-	firstMinute(t, application(), roles).want(t, `(?m)^after 500ms pause\(node=2,for=12s\) with`, `kill\(node=2\+3,down=12s\)`)
+	firstClusters(t, application(), roles).want(t, `(?m)^after 500ms pause\(node=2,for=12s\) with`, `kill\(node=2\+3,down=12s\)`)
 }
 
 func TestStandbyMayConnectLate(t *testing.T) {
 	roles := append(applicationRoles(), history.Role{Name: "standby", Count: 1, HoldsData: true, Trusted: true})
 	g := search.New(thorough(t, 1, roles.Size(), roles))
+	g.Recall(metrics.Record{Profile: &profile.Profile{Survey: &profile.Survey{}}})
 	for _, caller := range []string{"web", "standby"} {
 		g.Recall(metrics.Record{Profile: &profile.Profile{Links: []profile.Link{{From: caller, To: "db", Protocol: profile.TCP}}}})
 		if got := slices.Contains(g.TakeNewTargets(), "failover of db: pause"); got != (caller == "standby") {

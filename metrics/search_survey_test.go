@@ -1,0 +1,43 @@
+package metrics_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"chaosctl/internal/metrics/profile"
+	"chaosctl/metrics"
+	"chaosctl/metrics/history"
+)
+
+func TestSearchThatHitNoRequestIsInconclusive(t *testing.T) {
+	const outcome = profile.RequestPrefix + "web → db: COMMIT: drop_acks"
+	for name, test := range map[string]struct {
+		survey *profile.Survey
+		tried  []string
+		want   metrics.Verdict
+	}{
+		"no request was hit":       {&profile.Survey{SweepMS: 6200}, nil, metrics.Inconclusive},
+		"one was hit":              {&profile.Survey{SweepMS: 6200}, []string{outcome}, metrics.Pass},
+		"none could be hit":        {&profile.Survey{}, nil, metrics.Pass},
+		"a search of some release": {nil, nil, metrics.Pass},
+	} {
+		var b metrics.SummaryBuilder
+		b.Add(metrics.Record{
+			Cycle: 1, Fault: "kill", Generated: true, Verdict: metrics.Pass, Profile: &profile.Profile{Survey: test.survey},
+			Targets: profile.Targets{Seen: []string{outcome}, Tried: test.tried}, FaultWindows: []history.FaultWindow{{Fault: "kill", Effective: true}},
+		})
+		s := b.Summary(metrics.CampaignInfo{Planned: 1})
+		saysHowLong := slices.ContainsFunc(s.Reasons, func(reason string) bool { return strings.Contains(reason, "--for 15s") })
+		if s.Verdict != test.want || saysHowLong != (test.want == metrics.Inconclusive) {
+			t.Errorf("%s: %v, because %q", name, s.Verdict, s.Reasons)
+		}
+	}
+}
+
+func TestUntriedLongFaultsAreNamed(t *testing.T) {
+	targets := &metrics.TargetSummary{Untried: []string{profile.Silence, profile.HangPrefix + "db: pause", "db: kill"}}
+	if got := targets.DescribeLongFaults(); got != "a longer search tries a silent connection, a hang of db" {
+		t.Errorf("got %q", got)
+	}
+}
