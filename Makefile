@@ -505,16 +505,18 @@ systems: deps build ## run each built-in system through four faults, and print a
 	@exec bin/systemtable $(SYSTEMS)
 
 # What billing and the applications in test/libraries need.
-LIBRARY_NEEDS := initdb redis-server npm python3 python3-venv
+LIBRARY_NEEDS := initdb redis-server mariadbd nats-server rabbitmq-server npm python3 python3-venv
+# What those in test/applications need besides. No program has the name of PHP's driver for MariaDB, so PHP is asked for that.
+APPLICATION_NEEDS = $(shell php -m 2>/dev/null | grep -qx mysqli || echo php-cli php-mysql)
 
 .PHONY: test-libraries
 test-libraries: NEEDS += $(LIBRARY_NEEDS)
-test-libraries: deps build ## check that each bug in test/libraries and test/engines shows with its buggy version alone; BUGS selects some; needs root
+test-libraries: deps build ## check that each bug in test/libraries and test/engines shows with its buggy version alone; BUGS selects some; needs root and micromamba
 	@CGO_ENABLED=0 go build $(BUILD_FLAGS) -o bin/ ./test/benchsearch
 	@exec bin/benchsearch -out runs/test-libraries -aimed -bugs '$(BUGS)'
 
 .PHONY: bench-search
-bench-search: NEEDS += $(if $(findstring -full,$(BENCH)),$(LIBRARY_NEEDS))
+bench-search: NEEDS += $(if $(findstring -full,$(BENCH)),$(LIBRARY_NEEDS) $(APPLICATION_NEEDS))
 bench-search: deps build ## compare the search with that of other builds in five minutes; BENCH=-full measures the time to bugs
 	@CGO_ENABLED=0 go build $(BUILD_FLAGS) -o bin/ ./test/benchsearch
 	@exec bin/benchsearch $(BENCH)

@@ -31,6 +31,7 @@ type campaign struct {
 	build     build
 	seed      int
 	limit     time.Duration
+	overtime  time.Duration // how long chaosctl may run beyond the limit
 	failsFast bool
 
 	out    string          // a new folder, so that no earlier record counts
@@ -38,6 +39,8 @@ type campaign struct {
 	cycles int
 	failed int
 	spent  cost
+
+	startedAt time.Time // of the latest run
 }
 
 func (c *campaign) dir() string { return filepath.Join(c.out, campaignID) }
@@ -93,7 +96,7 @@ func (c *campaign) run(ctx context.Context, o options, isEnough func(metrics.Rec
 	}
 	defer log.Close()
 	fmt.Fprintf(os.Stderr, "searching with %s for up to %v: %s\n", c.build.name, c.timeLeft().Round(time.Second), c.out)
-	running, stop := context.WithTimeout(ctx, c.timeLeft())
+	running, stop := context.WithTimeout(ctx, c.timeLeft()+c.overtime)
 	defer stop()
 	cmd := exec.CommandContext(running, c.build.program, args...)
 	cmd.Env = c.build.environment()
@@ -120,13 +123,13 @@ func (c *campaign) run(ctx context.Context, o options, isEnough func(metrics.Rec
 
 // watch follows the cost and the records.
 func (c *campaign) watch(ctx context.Context, isEnough func(metrics.Record) bool) (hasEnough bool, err error) {
-	began := time.Now()
+	c.startedAt = time.Now()
 	earlier := c.spent
 	busyBefore, err := busySeconds()
 	for isRunning := true; isRunning && err == nil && !hasEnough; {
 		isRunning = wait.Sleep(ctx, pollInterval)
 		busy, cpuErr := busySeconds()
-		c.spent = cost{Seconds: earlier.Seconds + time.Since(began).Seconds(), CPUSeconds: earlier.CPUSeconds + busy - busyBefore}
+		c.spent = cost{Seconds: earlier.Seconds + time.Since(c.startedAt).Seconds(), CPUSeconds: earlier.CPUSeconds + busy - busyBefore}
 		hasEnough, err = c.offerNew(isEnough)
 		err = errors.Join(cpuErr, err)
 	}

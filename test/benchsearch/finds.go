@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 	"time"
@@ -14,13 +15,14 @@ import (
 
 // The default limits of a search for bugs.
 const (
+	shortLimit     = 2 * time.Minute
 	plantedLimit   = 3 * time.Minute
 	publishedLimit = 5 * time.Minute
 )
 
 const (
 	findHeader  = "| bug | version | seed | build | seconds | CPU-seconds | result | evidence |\n|---|---|---|---|---|---|---|---|"
-	scoreHeader = "| build | found | in one minute | in three minutes | seconds | CPU-seconds | ratio of seconds |\n|---|---|---|---|---|---|---|"
+	scoreHeader = "| set | build | found | in one minute | in three minutes | seconds | CPU-seconds | ratio of seconds |\n|---|---|---|---|---|---|---|---|"
 )
 
 // bugSearch is the search for all bugs that share a target.
@@ -64,7 +66,7 @@ func compareFinds(ctx context.Context, o options, builds []build) error {
 	if err != nil {
 		return err
 	}
-	selected := slices.DeleteFunc(slices.Concat(planted, libraries, publishedBugs()), func(b bug) bool { return !b.isSelected(o) })
+	selected := slices.DeleteFunc(slices.Concat(planted, libraries, applicationBugs(), publishedBugs()), func(b bug) bool { return !b.isSelected(o) })
 	if len(selected) == 0 {
 		return fmt.Errorf("-bugs: %q matches no bug", o.bugs)
 	}
@@ -96,8 +98,10 @@ func compareFinds(ctx context.Context, o options, builds []build) error {
 			results[i] = append(results[i], more...)
 		}
 	}
+	printApplications(builds, results)
 	printScores(builds, selected, results)
 	ofLastBuild := results[len(builds)-1]
+	errs = append(errs, checkVerdicts(ofLastBuild))
 	if o.hasControls && isComplete {
 		errs = append(errs, checkControls(o, selected, ofLastBuild))
 	}
@@ -107,12 +111,19 @@ func compareFinds(ctx context.Context, o options, builds []build) error {
 	return errors.Join(errs...)
 }
 
+func (s bugSearch) defaultLimit() time.Duration {
+	switch set := s.bugs[0].set; {
+	case set == clientsSet || set == applicationsSet:
+		return shortLimit
+	case set == correctSet || s.needsTwin():
+		return plantedLimit
+	}
+	return publishedLimit
+}
+
 // results runs the search, unless all its results are kept.
 func (s bugSearch) results(ctx context.Context, o options, b build, kept *resultFile) ([]result, error) {
-	c := &campaign{target: s.target, build: b, seed: s.seed, limit: cmp.Or(o.limit, publishedLimit)}
-	if s.needsTwin() {
-		c.limit = cmp.Or(o.limit, plantedLimit)
-	}
+	c := &campaign{target: s.target, build: b, seed: s.seed, limit: cmp.Or(o.limit, s.defaultLimit())}
 	var earlier, results []result
 	for _, wanted := range s.bugs {
 		t := trial{Build: b.id, Tuning: b.tuning, Bug: wanted.name, Version: s.version, Seed: s.seed, Limit: c.limit, Parallel: o.parallel, IsBusy: o.allowsBusy}
@@ -127,8 +138,16 @@ func (s bugSearch) results(ctx context.Context, o options, b build, kept *result
 	if err := s.find(ctx, o, c, results); err != nil {
 		return nil, err
 	}
+	var reached milestones
+	if s.isApplication {
+		var err error
+		if reached, err = readMilestones(c); err != nil {
+			return nil, err
+		}
+	}
 	for i := range results {
 		r := &results[i]
+		r.milestones = reached
 		r.Evidence = c.out
 		if !r.isFound() {
 			r.cost = c.spent
@@ -142,6 +161,9 @@ func (s bugSearch) results(ctx context.Context, o options, b build, kept *result
 
 // find runs the campaign until each bug has shown, and notes that in its result.
 func (s bugSearch) find(ctx context.Context, o options, c *campaign, results []result) error {
+	if s.bugs[0].set == correctSet {
+		return awaitVerdict(ctx, o, c, &results[0])
+	}
 	twin := s.bugs[0].twin()
 	if s.needsTwin() && s.target != twin { // a control searches the twin itself
 		return findByTwin(ctx, o, c, twin, &results[0])
@@ -163,6 +185,9 @@ func printFinds(b build, results []result) {
 		if r.isFound() {
 			outcome = fmt.Sprint("**found** in cycle ", r.Cycle)
 		}
+		if r.Verdict != "" {
+			outcome = fmt.Sprint("verdict: ", r.Verdict)
+		}
 		if r.Rejected > 0 {
 			outcome += fmt.Sprintf(" (%d rejected)", r.Rejected)
 		}
@@ -171,8 +196,26 @@ func printFinds(b build, results []result) {
 	}
 }
 
+// printScores scores each set by itself, and then several sets together.
 func printScores(builds []build, selected []bug, results [][]result) {
+	scored := slices.DeleteFunc(slices.Clone(selected), func(b bug) bool { return b.set == correctSet })
+	if len(scored) == 0 {
+		return
+	}
+	bySet := map[string][]bug{}
+	for _, b := range scored {
+		bySet[b.set] = append(bySet[b.set], b)
+	}
 	fmt.Println("\n" + scoreHeader)
+	for _, set := range slices.Sorted(maps.Keys(bySet)) {
+		printScore(set, builds, bySet[set], results)
+	}
+	if len(bySet) > 1 {
+		printScore("all", builds, scored, results)
+	}
+}
+
+func printScore(set string, builds []build, selected []bug, results [][]result) {
 	scores := make([]score, len(builds))
 	for i, b := range builds {
 		s := &scores[i]
@@ -181,8 +224,8 @@ func printScores(builds []build, selected []bug, results [][]result) {
 				s.add(r)
 			}
 		}
-		fmt.Printf("| %s | %d of %d | %d | %d | %.0f | %.0f | %s |\n",
-			b.name, s.found, s.trials, s.inOneMinute, s.inThreeMinutes, s.Seconds, s.CPUSeconds, quotient(s.Seconds, scores[0].Seconds, 2))
+		fmt.Printf("| %s | %s | %d of %d | %d | %d | %.0f | %.0f | %s |\n",
+			set, b.name, s.found, s.trials, s.inOneMinute, s.inThreeMinutes, s.Seconds, s.CPUSeconds, quotient(s.Seconds, scores[0].Seconds, 2))
 	}
 }
 

@@ -15,12 +15,13 @@ import (
 const (
 	librariesFolder = "test/libraries"
 	enginesFolder   = "test/engines"
+	clientsSet      = "clients" // further libraries, which have a score of their own
 	aimedCycles     = "3"
 	aimedHeader     = "| bug | version | verdict | evidence |\n|---|---|---|---|"
 )
 
 // libraryBugs reads the bugs of published libraries, and by their names the schedules that show them. No search gets those.
-// Each folder is a set.
+// Each table is a set.
 func libraryBugs() (all []bug, schedules map[string]string, err error) {
 	const (
 		name = iota
@@ -31,14 +32,18 @@ func libraryBugs() (all []bug, schedules map[string]string, err error) {
 		columns
 	)
 	schedules = map[string]string{}
-	for _, folder := range []string{librariesFolder, enginesFolder} {
-		rows, err := readTable(filepath.Join(folder, "bugs.tsv"), columns)
+	for _, table := range []struct{ set, folder, file string }{
+		{"libraries", librariesFolder, "bugs.tsv"},
+		{clientsSet, librariesFolder, "clients.tsv"},
+		{"engines", enginesFolder, "bugs.tsv"},
+	} {
+		rows, err := readTable(filepath.Join(table.folder, table.file), columns)
 		if err != nil {
 			return nil, nil, err
 		}
 		for _, cells := range rows {
-			t := target{system: cells[name], version: cells[buggy], packages: cells[packages], folder: folder}
-			all = append(all, bug{name: cells[name], target: t, fixed: cells[fixed], set: filepath.Base(folder), shows: anyFailure})
+			t := target{system: cells[name], version: cells[buggy], packages: cells[packages], folder: table.folder}
+			all = append(all, bug{name: cells[name], target: t, fixed: cells[fixed], set: table.set, shows: anyFailure})
 			schedules[cells[name]] = cells[schedule]
 		}
 	}

@@ -56,7 +56,7 @@ func provideSystem(folder string, f reproducer.File) (flags []string, err error)
 		program, err := buildSystem(folder, f.System.Name, version)
 		return []string{"--bin", program}, err
 	}
-	for _, recipes := range []string{"examples/systems", "test/applications"} {
+	for _, recipes := range []string{"examples/systems", applicationsFolder} {
 		installer := filepath.Join(recipes, f.System.Name, "install")
 		if _, err := os.Stat(installer); err == nil {
 			return nil, runTool(installer)

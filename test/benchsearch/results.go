@@ -31,6 +31,9 @@ type result struct {
 	Objection string `json:"objection,omitempty"` // why the symptom does not count
 	Rejected  int    `json:"rejected,omitempty"`  // failed cycles that the correct twin did not pass
 	Evidence  string `json:"evidence"`
+
+	milestones        // only of applications
+	Verdict    string `json:"verdict,omitempty"` // only of correct applications
 }
 
 func (r result) isFound() bool       { return r.Cycle > 0 && r.Objection == "" }

@@ -13,6 +13,8 @@ type target struct {
 	planted      string // the bug of a service in test/planted, or noBug; empty for other systems
 	packages     string // the published libraries that the program is built on; empty for other systems
 	folder       string // with the description and the source of such a program
+
+	isApplication bool // it has a folder in test/applications, with a description and an installer
 }
 
 // needsTwin reports whether a failure counts only once the same service without the bug has passed its replay.
@@ -25,6 +27,8 @@ func (t target) description() string {
 		return filepath.Join(plantedFolder, t.system+".yaml")
 	case t.packages != "":
 		return filepath.Join(t.folder, t.system+".yaml")
+	case t.isApplication:
+		return filepath.Join(applicationsFolder, t.system, t.system+".yaml")
 	}
 	return t.system
 }
@@ -39,6 +43,8 @@ func (t target) install(folder string) (flags []string, err error) {
 		return []string{"--set", "bug=" + t.planted}, buildPlanted(folder, t.system)
 	case t.packages != "":
 		return []string{"--set", "version=" + t.version}, installApplication(folder, t)
+	case t.isApplication:
+		return nil, runTool(filepath.Join(applicationsFolder, t.system, "install"))
 	case t.version != "":
 		program, err := buildSystem(folder, t.system, t.version)
 		return []string{"--bin", program}, err
