@@ -103,16 +103,20 @@ func readMilestones(c *campaign) (milestones, error) {
 // add takes records in any order, because parallel cycles do not end in the order of their starts.
 func (m *milestones) add(r metrics.Record, searchStart time.Time) {
 	cycleStart := r.StartedAt.Sub(searchStart)
-	lower := func(earliest *float64, inCycle time.Duration) {
-		seconds := (cycleStart + inCycle).Seconds()
-		*earliest = min(cmp.Or(*earliest, seconds), seconds)
+	lower := func(earliest *float64, at time.Duration) {
+		*earliest = min(cmp.Or(*earliest, at.Seconds()), at.Seconds())
 	}
 	if _, hasStarted := r.StagesMS["warmup"]; hasStarted {
-		lower(&m.Ready, time.Duration(r.StagesMS["start"]*float64(time.Millisecond)))
+		ready := time.Duration(r.StagesMS["start"] * float64(time.Millisecond))
+		// A starved run leaves no record. If it was the first, its cluster is assumed to have started as fast as that of the repeat.
+		if r.Cycle != 1 || r.StarvedRepeats == 0 {
+			ready += cycleStart
+		}
+		lower(&m.Ready, ready)
 	}
 	for _, w := range r.FaultWindows {
 		if w.Effective && len(w.Requests) > 0 {
-			lower(&m.RequestFault, time.Duration(w.Requests[0].AtUS)*time.Microsecond)
+			lower(&m.RequestFault, cycleStart+time.Duration(w.Requests[0].AtUS)*time.Microsecond)
 		}
 	}
 }

@@ -76,6 +76,16 @@ func TestTimesCountFromTheFirstReadyCluster(t *testing.T) {
 	}
 }
 
+func TestStarvedFirstCycleDoesNotShortenTheTimes(t *testing.T) {
+	start := time.Now()
+	stages := map[string]float64{"start": 4000, "warmup": 1}
+	var m milestones
+	m.add(metrics.Record{Cycle: 1, StarvedRepeats: 1, StartedAt: start.Add(time.Minute), StagesMS: stages}, start)
+	if m.Ready != 4 {
+		t.Errorf("got %v s, want 4 s", m.Ready)
+	}
+}
+
 func TestCorrectApplicationMustPass(t *testing.T) {
 	for verdict, isAccepted := range map[string]bool{"": true, "pass": true, "fail": false, "inconclusive": false} {
 		if err := checkVerdicts([]result{{Verdict: verdict}}); (err == nil) != isAccepted {
