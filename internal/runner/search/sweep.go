@@ -33,7 +33,7 @@ const (
 type sweep struct {
 	*service
 	targets []*target // in their order
-	urgent  int       // the number of those in the stage mainChanges
+	changes int       // the number of those in the two stages of changes
 	cycles  int       // that it has begun
 }
 
@@ -44,7 +44,7 @@ type sweepTry struct {
 	nth       int
 	outcome   cheapOutcome
 
-	isRepetition bool // an earlier try has the request in another operation, or at an earlier occurrence
+	isRepetition bool // an earlier try has the request in another operation
 	position     int  // of the request among those of its link and class
 }
 
@@ -88,8 +88,8 @@ func (w *sweep) add(r metrics.Record) {
 		t := try.target(w.service)
 		t.rank = rank
 		w.targets = append(w.targets, w.table.add(t, sweeping))
-		if try.stage() == mainChanges {
-			w.urgent++
+		if try.stage() <= minorChanges {
+			w.changes++
 		}
 	}
 }
@@ -109,9 +109,9 @@ func (w *sweep) list(seen *profile.Profile) (tries []sweepTry) {
 		place := requestPlace{Request: r, rank: classOf(r)}
 		g := group{r.Link(), place.rank}
 		places := occurrences(request, seen.Survey.Operations)
-		for i, try := range places {
+		for _, try := range places {
 			try.place = place
-			try.isRepetition = i > 0
+			try.isRepetition = try.operation.Name != places[0].operation.Name
 			try.position = positions[g]
 			for _, outcome := range place.cheapOutcomes(w.service) {
 				try.outcome = outcome
@@ -169,7 +169,7 @@ func (p requestPlace) cheapOutcomes(s *service) (all []cheapOutcome) {
 // The stages of a sweep, in their order.
 const (
 	mainChanges   = iota // the main outcomes of each change
-	minorChanges         // its other outcomes, and the main ones of its repetitions
+	minorChanges         // its other outcomes, and the main ones in further operations
 	mainOthers           // the main outcomes of each read and handshake
 	similarOthers        // all the rest
 )
@@ -182,7 +182,7 @@ func (t sweepTry) stage() int {
 		return mainChanges
 	case isChange && t.isRepetition != t.outcome.isMinor:
 		return minorChanges
-	case isMain:
+	case isMain && t.nth == 1:
 		return mainOthers
 	}
 	return similarOthers
@@ -194,6 +194,7 @@ func compareTries(a, b sweepTry) int {
 		a.stage()-b.stage(),
 		a.place.rank-b.place.rank,
 		a.outcome.order-b.outcome.order,
+		a.nth-b.nth,
 		a.position-b.position,
 	)
 }
@@ -235,7 +236,7 @@ func (m *move) putAlone(operation string, f fault.Fault) {
 // limitHeadStart lets the rest of a large sweep share the time with the other activities. It gets the time that remains when the next
 // cycle begins.
 //
-// The head start counts the time of all clusters, so that several of them also get other faults early. The main changes keep their
+// The head start counts the time of all clusters, so that several of them also get other faults early. The changes keep their
 // priority until that much time has passed on the clock: a failure may have given them back to the sweep, while other clusters were
 // busy with reads.
 func (w *sweep) limitHeadStart(remaining time.Duration) {
@@ -243,7 +244,7 @@ func (w *sweep) limitHeadStart(remaining time.Duration) {
 	hasCycles := w.Cycles == 0 || w.cycles < max(1, w.Cycles/(2*headStartShare))
 	isEarly := w.For-remaining < headStart || w.cycles == 0
 	for i, t := range w.targets {
-		hasTime := isEarly && i < w.urgent || t.activity().spent < headStart
+		hasTime := isEarly && i < w.changes || t.activity().spent < headStart
 		t.priority = everyday
 		if hasTime && hasCycles {
 			t.priority = swept

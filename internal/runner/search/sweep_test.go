@@ -73,6 +73,7 @@ func TestSweepFollowsTheSurveyOnItsCluster(t *testing.T) {
 		"order: INSERT INTO orders #1: drop_acks(end=close)",
 		"order: POST /messages/* #1: drop_acks(end=close)",
 		"order: UPDATE stock #1: drop_acks(end=close)",
+		"order: UPDATE stock #2: drop_acks(end=close)",
 		"order: INSERT INTO orders #1: server_error(error=deadlock)",
 	}
 	if got := c.swept(t); len(got) < len(want) || !slices.Equal(got[:len(want)], want) {
