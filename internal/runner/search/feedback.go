@@ -80,6 +80,7 @@ func scale(d time.Duration, factor float64) time.Duration { return time.Duration
 // Learn replaces the estimates of a cycle with its measured time, and returns the names of the targets that it has tried.
 func (g *Generator) Learn(c Cycle, r metrics.Record) (tried []string) {
 	g.observe(r, c.load, c.Observes == profile.Operations)
+	g.outages.addBacklog(c.moves[0].target, r)
 	if c.Observes == profile.Functions && r.Profile != nil && len(r.Profile.Gaps) > 0 {
 		addSweeps(g.service, func(k *kind) bool { return suits(k.Kind, fault.OnFunction) })
 	}

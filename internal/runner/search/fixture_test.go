@@ -61,6 +61,7 @@ type campaign struct {
 	functionGaps  []string
 	failsAt       string // the cycle ends at a fault with this text
 	slowAt        string // a round with this text takes a minute
+	buffersDuring string // the service accepts changes during a fault with this text
 	hasQuietLinks bool   // a fault on links has no effect within less than a second
 
 	clusters    [][]schedule.Schedule
@@ -108,6 +109,10 @@ func (c *campaign) record(s schedule.Schedule, observes profile.Subject) metrics
 	for i, f := range s.Faults() {
 		misses := c.hasQuietLinks && f.Spec.ActsOnLinks() && f.Duration < time.Second
 		r.FaultWindows = append(r.FaultWindows, history.FaultWindow{ID: cycle.WindowID(r.Cycle, i), Fault: f.String(), Effective: !misses})
+		r.FaultCoverage = &metrics.FaultCoverage{Contained: 10}
+		if c.buffersDuring != "" && strings.Contains(f.String(), c.buffersDuring) {
+			r.FaultCoverage.Acked = 10
+		}
 		if c.slowAt != "" && strings.Contains(f.String(), c.slowAt) {
 			r.DurationMS += metrics.Milliseconds(time.Minute)
 		}

@@ -24,7 +24,8 @@ type Generator struct {
 // New returns a generator. If it begins with a survey, it gets its targets only with the record of that.
 func New(c Config) *Generator {
 	s := newService(c)
-	g := &Generator{service: s, places: newPlaces(s), outages: outages{service: s}, sweep: sweep{service: s}, repeats: newRepeatCounts()}
+	g := &Generator{service: s, places: newPlaces(s), sweep: sweep{service: s}, repeats: newRepeatCounts()}
+	g.outages = outages{service: s, hanging: map[*target]string{}}
 	if !c.Surveys {
 		g.addTargets()
 	}

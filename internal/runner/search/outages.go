@@ -30,8 +30,9 @@ const (
 // the callers. It has only one dependency: while its database hangs too, a worker has nothing to send to a broker that hangs.
 type outages struct {
 	*service
-	known   []string // the dependencies
-	leading string   // the role that the word primary has selected
+	known   []string           // the dependencies
+	hanging map[*target]string // the role of each target that lets one hang
+	leading string             // the role that the word primary has selected
 }
 
 // add follows places.add, which collects the links.
@@ -106,7 +107,26 @@ func (o *outages) addHang(role string, k *kind) {
 	t := outageOf(profile.HangPrefix+role, k, o.cluster.members(role), o.duration())
 	t.priority = promised
 	t.isOnce = true
-	o.table.add(t, observing)
+	o.hanging[o.table.add(t, observing)] = role
+}
+
+// addBacklog takes the record of a try. If the service has mostly accepted changes while a dependency hung, somebody must deliver them
+// later. So that dependency is also away during a large burst, after which its callers have more work than fits into one batch.
+func (o *outages) addBacklog(tried *target, r metrics.Record) {
+	role, isHang := o.hanging[tried]
+	if !isHang || r.FaultCoverage == nil || 2*r.FaultCoverage.Acked <= r.FaultCoverage.Contained {
+		return
+	}
+	members := o.cluster.members(role)
+	k := o.kindFor(fault.OnRestart)
+	if o.Roles.Of(members[0]).External {
+		k = o.separator()
+	}
+	if k != nil {
+		t := outageOf("backlog for "+role, k, members, o.duration())
+		t.burst = o.limitBurst(o.tuning.Growth * o.tuning.HeavyBurst)
+		o.addOnce(t, profiling)
+	}
 }
 
 // addOnce skips a known target, and keeps the order of the others. A very short search needs its time for the everyday faults.

@@ -51,6 +51,16 @@ func TestShortSearchLetsEachDependencyHangAlone(t *testing.T) {
 		`(?m)^pause\(node=2,for=7s\) with`, `(?m)^pause\(node=5,for=7s\) with`, `(?m)^partition\(nodes=4,for=7s\) with`)
 }
 
+func TestOnlyADependencyBehindABufferGetsABacklog(t *testing.T) {
+	roles := append(applicationRoles(), history.Role{Name: "broker", Count: 1, Trusted: true})
+	c := application()
+	c.buffersDuring = "pause(node=5"
+	firstClusters(t, c, roles).want(t, `(?m)^kill\(node=5,down=12s\) with\(clients=32,burst=2000\)`)
+	if slices.Contains(c.seen, "backlog for db: kill") {
+		t.Error("the database gets a backlog, although no change is accepted without it")
+	}
+}
+
 func TestDependencyWithAStandbyFailsOverEarly(t *testing.T) {
 	roles := applicationRoles()
 	roles[1].Count = 2
