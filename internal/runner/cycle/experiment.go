@@ -25,6 +25,8 @@ type Experiment struct {
 	watchesFiles bool // outside the folders of the nodes; without a loss, also what the nodes read there
 	// hasOtherFiles is set if an earlier experiment has seen the nodes change files outside their folders.
 	hasOtherFiles bool
+	// reconnectsSlowly is set if one has seen that the service needs its recovery limit. No lossRecovery restarts other nodes then.
+	reconnectsSlowly bool
 	// readsRealData gets the result of a readControl. It is nil in other experiments.
 	readsRealData *bool
 }
@@ -118,10 +120,16 @@ func (c *cycle) experimentStages(load, settleA stage, recovery []stage) []stage 
 			all = append(all, stage{name: "kill", run: reads.readWhileDead})
 			return slices.Concat(all, recovery, []stage{{name: history.RecoverStage, run: reads.readAfterReturn}})
 		}
-		all = append(all, recovery...)
-		if e.losesData && i == len(e.Kills)-1 { // the nodes settle only after the later operations, which show that they have caught up
-			all = slices.Concat(all[:len(all)-1], []stage{load, load}, recovery[len(recovery)-1:])
+		if !e.losesData {
+			all = append(all, recovery...)
+			continue
 		}
+		afterLoss := &lossRecovery{plan: c.plan, rec: c.rec, liveness: c.liveness, killer: c.killer}
+		all = append(all, afterLoss.stages(group, recovery[0])...)
+		if i == len(e.Kills)-1 { // the nodes settle only after the later operations, which show that they have caught up
+			all = append(all, load, load)
+		}
+		all = append(all, recovery[len(recovery)-1])
 	}
 	return all
 }

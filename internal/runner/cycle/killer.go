@@ -32,12 +32,15 @@ type killer struct {
 	reach
 }
 
-// reach says where a loss has not taken effect.
+// reach says where a loss has not taken effect, and where it has done more.
 type reach struct {
 	changedOutside   []string // a warning for each role
 	sparedData       string   // as in FaultWindow.Limit
 	mayHaveLeftovers bool     // unsynced data outside the folders of the nodes
 	readLeftover     string   // such a file that a node has read after its restart
+
+	staysDown        bool // the service has served no change after the loss
+	reconnectsSlowly bool // as in Experiment
 }
 
 // prepare precedes the first start of the nodes.
@@ -125,20 +128,17 @@ func (k *killer) kill(ctx context.Context, nodes []int) error {
 	if slices.Equal(nodes, []int{Leader}) {
 		nodes = []int{max(0, k.nodes.askLeader(ctx))}
 	}
-	end := plainInjector(func(ctx context.Context, t fault.Target) (history.FaultWindow, error) { return t.Kill(ctx, nodes...) })
-	name := "kill"
-	var injector fault.Injector = end
-	if k.plan.experiment.losesData {
-		name = "seeded_loss"
-		injector = losingInjector{func(ctx context.Context, t fault.Target) (history.FaultWindow, error) {
-			w, err := end(ctx, t)
-			if err != nil {
-				return w, err
-			}
-			return w, k.takeData(ctx, nodes)
-		}}
+	if !k.plan.experiment.losesData {
+		return k.killPlainly(ctx, nodes)
 	}
-	if err := k.record(k.inject(ctx, ownFault(name, injector), 0)); err != nil {
+	lose := losingInjector{func(ctx context.Context, t fault.Target) (history.FaultWindow, error) {
+		w, err := t.Kill(ctx, nodes...)
+		if err != nil {
+			return w, err
+		}
+		return w, k.takeData(ctx, nodes)
+	}}
+	if err := k.record(k.inject(ctx, ownFault("seeded_loss", lose), 0)); err != nil {
 		return err
 	}
 	k.noteSparedData(nodes)
@@ -148,11 +148,16 @@ func (k *killer) kill(ctx context.Context, nodes []int) error {
 	return nil
 }
 
+func (k *killer) killPlainly(ctx context.Context, nodes []int) error {
+	end := plainInjector(func(ctx context.Context, t fault.Target) (history.FaultWindow, error) { return t.Kill(ctx, nodes...) })
+	return k.record(k.inject(ctx, ownFault("kill", end), 0))
+}
+
 // hasTakenAll reports whether the last loss is over, and has spared no files from which the nodes could slowly load their data.
 func (k *killer) hasTakenAll() bool {
 	e := k.plan.experiment
 	hasOtherFiles := e.hasOtherFiles || k.sparedData != "" || k.outside != nil && len(k.outside.Warnings()) > 0
-	return e.losesData && len(k.rec.history.FaultWindows) == len(e.Kills) && !hasOtherFiles
+	return len(k.rec.history.FaultWindows) == len(e.Kills) && !hasOtherFiles
 }
 
 func (k *killer) tryFault(ctx context.Context, f fault.Fault) error {
@@ -207,7 +212,7 @@ func (k *killer) removeRow(ctx context.Context, nodes []int) error {
 // noteSparedData notes the volumes that a loss has spared, because no node has them on its own disk.
 func (k *killer) noteSparedData(nodes []int) {
 	s, hasVolumes := k.plan.server.(injection.VolumeSharer)
-	if !hasVolumes || !k.plan.experiment.losesData {
+	if !hasVolumes {
 		return
 	}
 	for _, node := range nodes {

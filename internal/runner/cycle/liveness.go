@@ -77,7 +77,6 @@ func (l *livenessChecker) config(namespace string) liveness.Config {
 		Invariants:   l.invariants(),
 		Limit:        s.recoveryLimit(),
 		IsJudged:     s.MaxRecovery > 0 && !l.plan.losesData(), // a loss may break any operation for good
-		MayDecline:   l.plan.losesData() && l.plan.workload.Family == history.Applications,
 		Interval:     time.Duration(float64(time.Second) / s.ProbeRate),
 		IsBrief:      l.past.hasFinished && l.past.wasShort && !l.plan.isGenerated,
 		IsSparse:     l.plan.hasBursts(),
@@ -181,9 +180,18 @@ func (l *livenessChecker) watch(ctx context.Context) (stop func()) {
 
 // await waits until the service serves, if it has to. Call it during watch.
 func (l *livenessChecker) await(ctx context.Context) {
-	if l.monitor != nil {
+	if l.monitor != nil && !l.plan.losesData() {
 		l.monitor.Await(ctx)
 	}
+}
+
+// awaitChange replaces await in a control for losses. It reports whether the service has served one in time.
+func (l *livenessChecker) awaitChange(ctx context.Context, patience time.Duration) bool {
+	if l.monitor == nil {
+		return true
+	}
+	defer l.load.recordOperations()
+	return l.monitor.AwaitChange(ctx, patience, l.plan.workload.Family == history.Applications)
 }
 
 // hasTimedOut reports whether a check has waited in vain for a whole limit, after some time of the cycle.

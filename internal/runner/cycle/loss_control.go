@@ -42,8 +42,11 @@ func (r lossControl) run(ctx context.Context) metrics.SeededLoss {
 		}
 	}
 	first := r.seedLoss(ctx, Experiment{Kills: [][]int{holders}, watchesFiles: true})
+	if first.reconnectsSlowly && ctx.Err() == nil {
+		first = r.seedLoss(ctx, Experiment{Kills: [][]int{holders}, watchesFiles: true, reconnectsSlowly: true})
+	}
 	mayHaveLeftovers := first.mayHaveLeftovers
-	if first.Impossible && ctx.Err() == nil { // the watch or a busy host may be to blame
+	if first.Impossible && !first.staysDown && ctx.Err() == nil { // the watch or a busy host may be to blame
 		first = r.seedLoss(ctx, first.next(holders))
 	}
 	result := first.SeededLoss
@@ -126,7 +129,7 @@ type lossTrial struct {
 
 // next returns an experiment that need not watch the files again.
 func (t *lossTrial) next(kills ...[]int) Experiment {
-	return Experiment{Kills: kills, hasOtherFiles: len(t.changedOutside) > 0}
+	return Experiment{Kills: kills, hasOtherFiles: len(t.changedOutside) > 0, reconnectsSlowly: t.reconnectsSlowly}
 }
 
 // runAlone runs an experiment on a new cluster, and keeps none of its files.
@@ -147,6 +150,7 @@ func (r lossControl) seedLoss(ctx context.Context, e Experiment) lossTrial {
 	e.losesData = true
 	result, reached := r.runAlone(ctx, e)
 	t := lossTrial{reach: reached}
+	t.reconnectsSlowly = t.reconnectsSlowly || e.reconnectsSlowly
 	t.Checkers = []string{}
 	t.Warnings = reached.changedOutside
 	_, h, err := history.Decode(bytes.NewReader(result.History))
@@ -157,11 +161,15 @@ func (r lossControl) seedLoss(ctx context.Context, e Experiment) lossTrial {
 	t.describeTaken(&h)
 	losses := metrics.ReportedLosses(&h, result.Record.Findings)
 	switch {
+	case reached.reconnectsSlowly:
+		t.SeededLoss = impossible(t, result.Problem())
 	case t.taken > 0 && len(losses) > 0:
 		t.Reported = true
 		t.Checkers = each.Map(losses, func(f metrics.Finding) string { return f.Checker })
 		t.Key = cmp.Or(firstKey(losses), t.Key)
 		t.Warnings = append(t.Warnings, blindInvariants(&h)...)
+	case t.staysDown:
+		t.SeededLoss = impossible(t, "the service has served no change since the loss")
 	case result.Record.Verdict != metrics.Pass || t.taken == 0:
 		t.SeededLoss = impossible(t, "its cycle did not get that far: "+cmp.Or(result.Problem(), "no change was acknowledged"))
 	}

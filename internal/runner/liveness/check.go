@@ -58,11 +58,7 @@ func (c *check) tryAll(ctx context.Context) {
 // awaitWrites only waits until the nodes accept writes.
 func (c *check) awaitWrites(ctx context.Context) {
 	c.patience = c.config.Limit
-	step := writeStep(c.view)
-	if c.config.MayDecline {
-		step.Try = anyChange(c.checklist().Steps)
-	}
-	c.await(ctx, c.deal([]load.Step{step}))
+	c.await(ctx, c.deal([]load.Step{writeStep(c.view)}))
 	c.probeReplicas(ctx)
 }
 

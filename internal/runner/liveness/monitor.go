@@ -29,13 +29,12 @@ type Config struct {
 	List       func(ctx context.Context, node int) error // may be nil
 	Invariants []load.Step
 
-	Limit      time.Duration // for a recovery
-	IsJudged   bool          // otherwise the checks only wait for writes, so that the cycle can go on
-	MayDecline bool          // a refusal of the application also ends that wait
-	Interval   time.Duration // between two attempts at one node
-	IsBrief    bool          // as in load.Check
-	IsSparse   bool          // periods are many and short: the first check begins later, and a failed one is not repeated
-	IsPaced    bool          // the interval also follows a success
+	Limit    time.Duration // for a recovery
+	IsJudged bool          // otherwise the checks only wait for writes, so that the cycle can go on
+	Interval time.Duration // between two attempts at one node
+	IsBrief  bool          // as in load.Check
+	IsSparse bool          // periods are many and short: the first check begins later, and a failed one is not repeated
+	IsPaced  bool          // the interval also follows a success
 
 	Elapsed func() time.Duration
 	// Owing returns the nodes that owe service now. Survivors returns those that would without the active faults.

@@ -2,6 +2,7 @@ package liveness
 
 import (
 	"context"
+	"time"
 
 	"chaosctl/runner/load"
 )
@@ -40,6 +41,22 @@ func (m *Monitor) checkOnDemand(ctx, cycle context.Context, nodes []int) bool {
 	c := m.newCheck(cycle, load.AfterLoad, m.period)
 	c.only = nodes
 	return m.checkPeriod(ctx, c) && !m.period.hasFailed
+}
+
+// AwaitChange reports whether the service serves a change within some time. With isApplication, a refusal for a reason of its own counts.
+// Do not call it during Watch.
+func (m *Monitor) AwaitChange(ctx context.Context, patience time.Duration, isApplication bool) (isServed bool) {
+	defer m.requests.Wait()
+	c := m.newCheck(ctx, load.AfterLoad, m.newPeriod(m.config.Survivors()))
+	c.patience = patience
+	step := writeStep(c.view)
+	if isApplication {
+		step.Try = anyChange(c.checklist().Steps)
+	}
+	limited, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	m.run(limited, c, m.config.Survivors, func(ctx context.Context) { isServed = c.await(ctx, c.deal([]load.Step{step})) })
+	return isServed
 }
 
 // Suspend waits for the running check. It then keeps the clients and further checks from sending requests, until ctx ends.
