@@ -195,7 +195,7 @@ func (t *trial) addFailure(r result) {
 		t.wait.Error = r.problem
 		t.errors.Add(r.problem)
 		t.wait.Problem = t.errors.Commonest()
-		t.wait.Slow = t.step.IsPatient && r.ended-r.began >= minTimeout
+		t.wait.Slow = t.step.IsPatient && !t.wait.OfUser && r.ended-r.began >= minTimeout
 		if t.wait.Node == cluster.AnyNode {
 			t.wait.Error = t.check.config.Nodes[r.node].Roles.Label(r.node) + ": " + r.problem
 		}
