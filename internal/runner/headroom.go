@@ -35,18 +35,18 @@ type headroom struct {
 	// An application that starts may mostly wait, and does not yet show the load that it will cause. With awaitsStarts, no cluster
 	// is added meanwhile.
 	awaitsStarts bool
-	isStarting   map[*try]bool
+	hasStarted   map[*try]bool // the running tries whose cluster is ready
 }
 
-func newHeadroom() *headroom { return &headroom{starts: map[*try]int{}, isStarting: map[*try]bool{}} }
+func newHeadroom() *headroom { return &headroom{starts: map[*try]int{}, hasStarted: map[*try]bool{}} }
 
 // observe halves the number of clusters while a cycle runs again, because the others may have made it miss a time limit.
 func (h *headroom) observe(d delivery, running int) {
 	switch {
-	case d.Type == event.StageStarted && d.Stage == "start":
-		h.isStarting[d.from] = true
-	case d.Type == event.StageStarted, d.hasEnded:
-		delete(h.isStarting, d.from)
+	case d.hasEnded, d.Type == event.StageStarted && d.Stage == "start":
+		delete(h.hasStarted, d.from)
+	case d.Type == event.StageStarted:
+		h.hasStarted[d.from] = true
 	}
 	switch {
 	case d.hasEnded, d.Type == event.CycleFinished:
@@ -80,7 +80,7 @@ func (h *headroom) update(now time.Time, busy float64, running, processors int) 
 	}
 	current := (busy - before.busy) / now.Sub(before.at).Seconds()
 	h.load = max(current, (h.load+current)/2)
-	if h.awaitsStarts && len(h.isStarting) >= max(1, processors/2) {
+	if h.awaitsStarts && running-len(h.hasStarted) >= max(1, processors/2) {
 		return false
 	}
 	return running < cmp.Or(h.ceiling, cmp.Or(h.perCore, maxClustersPerCore)*processors) && h.load < maxBusyShare*float64(processors)

@@ -47,10 +47,10 @@ func TestNoClusterIsAddedWhileAnApplicationStarts(t *testing.T) {
 	for i, step := range []struct {
 		delivery
 		want bool
-	}{{start, false}, {warmUp, true}, {delivery{from: &try{}, Event: start.Event}, false}} {
-		h.observe(step.delivery, 2)
-		if got := h.update(h.at.Add(time.Second), 0, 2, 2); got != step.want {
-			t.Errorf("step %d: a third cluster is admitted: %v", i, got)
+	}{{delivery{}, false}, {start, false}, {warmUp, true}, {start, false}} {
+		h.observe(step.delivery, 1)
+		if got := h.update(h.at.Add(time.Second), 0, 1, 2); got != step.want {
+			t.Errorf("step %d: a second cluster is admitted: %v", i, got)
 		}
 	}
 }

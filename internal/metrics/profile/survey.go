@@ -1,16 +1,28 @@
 package profile
 
+import "slices"
+
 // Survey holds the measurements of a service without faults, with which a search opens.
 type Survey struct {
 	StartMS    int64       `json:"start_ms"`          // of a new cluster, with its init and setup
 	Clients    int         `json:"clients,omitempty"` // that it serves without a long queue; 0 if that was not measured
 	Operations []Operation `json:"operations,omitempty"`
+	// Deferred are the requests that follow some operation within a second, although no invariant waits for them.
+	Deferred []CausedRequest `json:"deferred,omitempty"`
 
 	// The search fills in the settings that it has derived, if they differ from the defaults.
 	FittedClients       int   `json:"fitted_clients,omitempty"`
 	FittedMaxRecoveryMS int64 `json:"fitted_max_recovery_ms,omitempty"`
 	// SweepMS is its estimate of the time until each request that changes something has had a fault. It is 0 if no request can get one.
 	SweepMS int64 `json:"sweep_ms,omitempty"`
+}
+
+// HasCause reports whether one of the operations causes a request.
+func (s *Survey) HasCause(r CausedRequest) bool {
+	isSame := func(other CausedRequest) bool {
+		return other.From == r.From && other.To == r.To && other.Name == r.Name
+	}
+	return slices.ContainsFunc(s.Operations, func(o Operation) bool { return slices.ContainsFunc(o.Requests, isSame) })
 }
 
 // Operation describes the runs of one operation while no other one runs.

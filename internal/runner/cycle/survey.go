@@ -18,6 +18,8 @@ const (
 	drawnRuns = 8
 	// lingerTime lets the requests pass that a node sends just after its response.
 	lingerTime = 30 * time.Millisecond
+	// timerTime lets those pass that a timer of a second sends, as for an outbox.
+	timerTime = 1100 * time.Millisecond
 	// maxQueueing is the delay that the clients may cause each other. It leaves most of the default timeout to faults and other clusters.
 	maxQueueing = 500 * time.Millisecond
 )
@@ -59,10 +61,16 @@ func (s *surveyor) run(ctx context.Context, bursts *clients.Bursts) {
 		})
 		slowest = max(slowest, latency)
 	}
+	whole := profiler.Period{Runs: runs, Began: periods[0].Began, Responded: periods[0].Began}
+	if whole.Began != nil { // otherwise no requests are observed
+		wait.Sleep(ctx, timerTime)
+		whole.Ended = s.profile.mark()
+	}
 	survey.Clients = s.capacity(ctx, slowest)
 	for i, period := range periods { // only now, because the names of requests get more general with each one
 		survey.Operations[i].Requests = s.profile.causedIn(period)
 	}
+	survey.Deferred = slices.DeleteFunc(s.profile.causedIn(whole), survey.HasCause)
 }
 
 // medianLatency runs an operation several times. The first run may be slow, because its client must log in or a cache is empty.
@@ -84,11 +92,19 @@ func (s *surveyor) capacity(ctx context.Context, latency time.Duration) int {
 	served := min(1, s.plan.mostClients)
 	for served < s.plan.mostClients && ctx.Err() == nil {
 		more := min(2*served, s.plan.mostClients)
-		longest, isServed := s.load.clients.SendTogether(ctx, more)
-		if !isServed || longest-latency > maxQueueing {
+		if !s.serves(ctx, more, latency) {
 			break
 		}
 		served = more
 	}
 	return served
+}
+
+// serves gives some clients a second try if they were slow, because the new ones among them have had to log in.
+func (s *surveyor) serves(ctx context.Context, clients int, latency time.Duration) bool {
+	longest, isServed := s.load.clients.SendTogether(ctx, clients)
+	if isServed && longest-latency > maxQueueing {
+		longest, isServed = s.load.clients.SendTogether(ctx, clients)
+	}
+	return isServed && longest-latency <= maxQueueing
 }

@@ -44,8 +44,8 @@ type sweepTry struct {
 	nth       int
 	outcome   cheapOutcome
 
-	isRepetition bool // an earlier try has the request in another operation
-	position     int  // of the request among those of its link and class
+	isSecondary bool // an earlier try has the request in another operation, or it must wait for a timer
+	position    int  // of the request among those of its link and class
 }
 
 // untilDone returns the time from the start of the operation until its work is done.
@@ -108,10 +108,10 @@ func (w *sweep) list(seen *profile.Profile) (tries []sweepTry) {
 		r.Count = max(r.Count, leastUsualCount) // it is not rare, since an operation causes it
 		place := requestPlace{Request: r, rank: classOf(r)}
 		g := group{r.Link(), place.rank}
-		places := occurrences(request, seen.Survey.Operations)
+		places := occurrences(request, seen.Survey)
 		for _, try := range places {
 			try.place = place
-			try.isRepetition = try.operation.Name != places[0].operation.Name
+			try.isSecondary = try.isSecondary || try.operation.Name != places[0].operation.Name
 			try.position = positions[g]
 			for _, outcome := range place.cheapOutcomes(w.service) {
 				try.outcome = outcome
@@ -125,9 +125,14 @@ func (w *sweep) list(seen *profile.Profile) (tries []sweepTry) {
 
 // occurrences returns the operations that cause a request, once for each time. A pool sends its handshake for any operation, once the
 // fault has reset its connections.
-func occurrences(r profile.Request, operations []profile.Operation) (all []sweepTry) {
-	for _, o := range operations {
-		i := slices.IndexFunc(o.Requests, func(c profile.CausedRequest) bool { return c.Is(r) })
+func occurrences(r profile.Request, survey *profile.Survey) (all []sweepTry) {
+	isIt := func(c profile.CausedRequest) bool { return c.Is(r) }
+	if classOf(r) == changes && slices.ContainsFunc(survey.Deferred, isIt) {
+		anyOne := profile.Operation{Name: schedule.AnyOperation, WorkMS: time.Second.Milliseconds()}
+		return []sweepTry{{operation: anyOne, nth: 1, isSecondary: true}}
+	}
+	for _, o := range survey.Operations {
+		i := slices.IndexFunc(o.Requests, isIt)
 		for nth := 1; i >= 0 && nth <= min(o.Requests[i].Times, maxOccurrences); nth++ {
 			all = append(all, sweepTry{operation: o, nth: nth})
 		}
@@ -169,18 +174,18 @@ func (p requestPlace) cheapOutcomes(s *service) (all []cheapOutcome) {
 // The stages of a sweep, in their order.
 const (
 	mainChanges   = iota // the main outcomes of each change
-	minorChanges         // its other outcomes, and the main ones in further operations
+	minorChanges         // its other outcomes, and the main ones of secondary tries
 	mainOthers           // the main outcomes of each read and handshake
 	similarOthers        // all the rest
 )
 
 func (t sweepTry) stage() int {
 	isChange := t.place.rank == changes
-	isMain := !t.isRepetition && !t.outcome.isMinor
+	isMain := !t.isSecondary && !t.outcome.isMinor
 	switch {
 	case isChange && isMain:
 		return mainChanges
-	case isChange && t.isRepetition != t.outcome.isMinor:
+	case isChange && t.isSecondary != t.outcome.isMinor:
 		return minorChanges
 	case isMain && t.nth == 1:
 		return mainOthers

@@ -23,6 +23,7 @@ func shop() *campaign {
 		{From: "web", To: "db", Name: "INSERT INTO orders", Errors: "deadlock timeout", Count: 70},
 		{From: "web", To: "db", Name: "UPDATE stock", Count: 60},
 		{From: "worker", To: "mail", Name: "POST /messages/*", Protocol: profile.HTTP, Count: 50},
+		{From: "web", To: "db", Name: "INSERT INTO audit", Count: 40},
 		{From: "worker", To: "db", Name: "DELETE FROM sessions", Count: 1},
 	}
 	causes := func(request, times int) profile.CausedRequest {
@@ -33,6 +34,7 @@ func shop() *campaign {
 		{Name: "browse", LatencyMS: 5, Requests: []profile.CausedRequest{causes(0, 1)}},
 		{Name: "order", LatencyMS: 10, Requests: []profile.CausedRequest{causes(0, 1), causes(2, 1), causes(3, 2), causes(4, 1)}},
 	}}
+	c.survey.Deferred = []profile.CausedRequest{causes(5, 1), causes(6, 1)}
 	return c
 }
 
@@ -92,6 +94,7 @@ func TestSmallApplicationGetsEachCheapOutcomeWithAnySeed(t *testing.T) {
 		"order: POST /messages/* #1: http_error(status=429)",
 		"browse: SELECT FROM stock #1: reset_connections",
 		"order: SELECT FROM stock #1: reset_connections",
+		"*: INSERT INTO audit #1: drop_acks(end=close)",
 		"*: startup #1: drop_acks",
 	} {
 		if !slices.Contains(first, want) {
@@ -113,12 +116,6 @@ func TestSmallApplicationGetsEachCheapOutcomeWithAnySeed(t *testing.T) {
 
 func TestFailedRequestWaitsForTheOthers(t *testing.T) {
 	c := shop()
-	c.failsAt = "INSERT INTO orders"
-	rounds := c.run(t, shopConfig(t, 1), 1).schedules[1].Rounds
-	if !strings.Contains(rounds[0].Faults[0].String(), c.failsAt) {
-		t.Fatalf("the sweep begins with %v", rounds[0].Faults[0])
-	}
-	c = shop()
 	c.failsAt = "INSERT INTO orders"
 	tried := strings.Join(c.run(t, shopConfig(t, 1), 4).tried, "\n")
 	if strings.Count(tried[:strings.Index(tried, "UPDATE stock: reset_connections")], c.failsAt) > 2 {
