@@ -42,7 +42,7 @@ func newSearchSource(p *Plan, numbers *numbering, limit *timeLimit, isLocal bool
 		generator: search.New(search.Config{
 			Settings: settings, Seed: uint64(p.Seed), For: p.For, Cycles: p.Cycles,
 			Nodes: p.Nodes, Quorum: p.Quorum, Roles: p.Service.Roles,
-			Writes: p.Writes, Concurrency: p.Concurrency, HasRate: p.Rate > 0, IsApplication: workload.Family == history.Applications,
+			Writes: p.Writes, Concurrency: p.Concurrency, IsApplication: workload.Family == history.Applications,
 			Guarantees: p.Guarantees, MaxRecovery: p.MaxRecovery, Known: p.Known,
 			Kinds: p.Registry.Faults, Offers: p.Schedules,
 		}),
@@ -78,11 +78,14 @@ func (s *searchSource) next() *try {
 
 // begin gives some cycles their numbers, and awaits their records.
 func (s *searchSource) begin(first int, cycles []search.Cycle) generatedCycles {
-	numbered := generatedCycles{Generated: map[int]string{}}
+	numbered := generatedCycles{Generated: map[int]string{}, Limits: map[int]time.Duration{}}
 	for i, c := range cycles {
 		number := first + i
 		numbered.Generated[number] = c.Schedule
 		s.open[number] = openCycle{c, s.plan.parseGenerated(c.Schedule).String()}
+		if c.Limit > 0 {
+			numbered.Limits[number] = c.Limit
+		}
 		switch c.Observes {
 		case profile.StepsAndLinks:
 			numbered.Profiled = append(numbered.Profiled, number)

@@ -3,6 +3,7 @@ package runner
 import (
 	"context"
 	"slices"
+	"time"
 
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/sys/child"
@@ -15,6 +16,8 @@ type generatedCycles struct {
 	Profiled  []int          `json:"profiled,omitempty"` // the cycles that record a profile of steps and links
 	Covered   []int          `json:"covered,omitempty"`  // those that record one of functions
 	Surveyed  []int          `json:"surveyed,omitempty"` // those that record a survey
+	// Limits are the times after which the load of a cycle begins no further round.
+	Limits map[int]time.Duration `json:"limits,omitempty"`
 }
 
 // sequel lets a shard go on with cycles that depend on the record of its first one. So the cluster of a survey gets the first faults,

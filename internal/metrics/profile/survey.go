@@ -25,6 +25,14 @@ func (s *Survey) HasCause(r CausedRequest) bool {
 	return slices.ContainsFunc(s.Operations, func(o Operation) bool { return slices.ContainsFunc(o.Requests, isSame) })
 }
 
+// Excludes reports whether no operation has caused a request of the same cycle. It is that of an invariant, a login or a slow timer, and
+// only a profile under load can tell those apart.
+func (s *Survey) Excludes(r Request) bool {
+	caused := CausedRequest{From: r.From, To: r.To, Name: r.Name}
+	isDeferred := slices.ContainsFunc(s.Deferred, func(c CausedRequest) bool { return c.Is(r) })
+	return len(s.Operations) > 0 && !r.IsHandshake && !isDeferred && !s.HasCause(caused)
+}
+
 // Operation describes the runs of one operation while no other one runs.
 type Operation struct {
 	Name      string          `json:"name"`

@@ -3,6 +3,7 @@ package cycle
 import (
 	"context"
 	"slices"
+	"time"
 
 	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/runner/clients"
@@ -49,7 +50,11 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 		bursts.Prime(limited)
 		cancel()
 	}
+	began := time.Now()
 	for at := from; ; {
+		if c.plan.hasOverrun(began) {
+			return progress{next: len(c.plan.schedule.Rounds)}, nil
+		}
 		if suspects := c.suspects(at); len(suspects) > 0 {
 			if !c.withinLimit(ctx, bursts.AwaitAck) { // the clients notice a recovery sooner than the liveness check
 				return c.afterOutage(at), nil

@@ -37,6 +37,7 @@ type plan struct {
 	observes        profile.Subject
 	mostClients     int
 	deadline        time.Time
+	loadLimit       time.Duration
 	control         callhook.Control
 	disk            string
 	workload        load.Kind
@@ -147,6 +148,11 @@ func (p *plan) slowdown() int {
 
 // isOverdue reports whether the time of the search is over.
 func (p *plan) isOverdue() bool { return !p.deadline.IsZero() && time.Now().After(p.deadline) }
+
+// hasOverrun reports whether a chain has had its time. A repeat has no deadline, because it must reach the same round.
+func (p *plan) hasOverrun(began time.Time) bool {
+	return p.loadLimit > 0 && !p.deadline.IsZero() && time.Since(began) > p.loadLimit
+}
 
 // operations returns the number of planned operations. In a timed schedule, that is a limit.
 func (p *plan) operations() int {

@@ -118,6 +118,7 @@ func (p *profileRecorder) finish() {
 	})
 	if p.plan.observes == profile.Operations {
 		seen.Survey = &p.survey
+		seen.Requests = slices.DeleteFunc(seen.Requests, p.survey.Excludes)
 	}
 	p.rec.profile = &seen
 }

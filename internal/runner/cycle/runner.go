@@ -81,6 +81,8 @@ type Runner struct {
 	MostClients int
 	// Deadline is the time after which a search begins no further round; zero for none.
 	Deadline time.Time
+	// LoadLimit is the time after which a chain of the search begins no further round; 0 for none. It needs a Deadline.
+	LoadLimit time.Duration
 
 	kept *deployment // that a cycle has left to the next one
 	past pastCycles
@@ -245,6 +247,7 @@ func (r *Runner) plan(number, attempt int, precededBy []history.Attempt) *plan {
 		observes:    r.Observes,
 		mostClients: r.MostClients,
 		deadline:    r.Deadline,
+		loadLimit:   r.LoadLimit,
 		control:     r.control,
 		disk:        r.Disk,
 		workload:    r.Workload,

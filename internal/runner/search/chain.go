@@ -20,6 +20,7 @@ const silenceAllowance = time.Minute
 type Cycle struct {
 	Schedule string
 	Observes profile.Subject
+	Limit    time.Duration // for its load, after which no further round begins; 0 for none
 
 	load     setup // that reaches its steps again, if it is heavy
 	moves    []booking
@@ -157,6 +158,9 @@ func (c *chain) finish(first *target) Cycle {
 	c.setLoad(first, len(rounds))
 	c.cycle.Schedule = strings.TrimSpace(strings.Join(rounds, " then at once ") + " " + c.options.String())
 	c.cycle.Observes = first.observes
+	if first.isSolo && first.observes == profile.Nothing {
+		c.cycle.Limit = maxOverrun * max(c.cycle.plannedTime(), c.speed.chainTime())
+	}
 	if first.burst > 0 {
 		c.cycle.load = setup{workload: first.workload, burst: c.options.Burst, hasLargeValues: first.hasLargeValues}
 	}

@@ -136,14 +136,13 @@ func (p requestPlace) quickTypes() []fault.TargetType {
 func (p requestPlace) addQuick(s *service) {
 	for _, t := range p.tactics(s, p.quickTypes()...) {
 		once := p.target(s, t, "", func(m *move, f fault.Fault) {
-			m.expected = requestWait
-			p.hit(m, f, 1+m.target.hits%3, quickRound)
+			p.hitQuickly(m, f, 1+m.target.hits%3)
 		})
 		once.burst = s.tuning.RequestBurst
 		once.round.capacity = quickSharers
 		often := p.target(s, t, ", repeatedly", func(m *move, _ fault.Fault) {
 			otherVariant := t.variants[(m.target.tries+1)%len(t.variants)]
-			p.hit(m, otherVariant, p.poolSlots(m), quickRound)
+			p.hitQuickly(m, otherVariant, p.poolSlots(m))
 		})
 		often.burst = s.limitBurst(s.tuning.RepeatedBurst)
 		often.round.capacity = repeatedSharers
@@ -171,7 +170,8 @@ func (p requestPlace) addSlow(s *service) {
 		activity := delayingRequests
 		if once.isSilent {
 			activity = silencingRequests
-		} else if p.isFirst {
+		}
+		if p.isFirst {
 			often.priority = s.priorityOfWaits()
 		}
 		once.priority = p.priorityOfSlow(s, once.isSilent)
@@ -241,6 +241,15 @@ func (p requestPlace) params(m *move) params {
 
 // waitFor doubles with each miss, for the requests of timers.
 func waitFor(t *target) time.Duration { return requestWait << min(t.tries-t.pending-t.hits, 3) }
+
+// hitQuickly is hit for an outcome that the caller learns at once. The round is over soon, unless its request is rare.
+func (p requestPlace) hitQuickly(m *move, f fault.Fault, count int) {
+	m.expected = requestWait
+	if p.rank != rarities {
+		m.expected = roundOverhead + time.Duration(count)*m.speed.latency
+	}
+	p.hit(m, f, count, quickRound)
+}
 
 func (p requestPlace) hit(m *move, f fault.Fault, count int, limit time.Duration) {
 	f = m.with(m.aimed(f, m.cluster.selector(p.From)), p.params(m))

@@ -60,7 +60,6 @@ type Config struct {
 	Nodes, Quorum int
 	Writes        int // per cycle, unless Heavy
 	Concurrency   int
-	HasRate       bool // such clients cannot rest
 	IsApplication bool // its invariants read every operation again
 	Roles         history.Roles
 	Guarantees    history.Guarantees

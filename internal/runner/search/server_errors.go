@@ -20,8 +20,7 @@ func (p requestPlace) addErrors(s *service) {
 	for _, t := range s.tacticsFor(fault.OnFallibleRequest) {
 		for i, name := range strings.Fields(p.Errors) {
 			once := p.target(s, t, ", "+name, func(m *move, f fault.Fault) {
-				m.expected = requestWait
-				p.hit(m, m.with(f, params{"error": name}), 1+m.target.hits%3, quickRound)
+				p.hitQuickly(m, m.with(f, params{"error": name}), 1+m.target.hits%3)
 			})
 			once.burst = s.tuning.RequestBurst
 			once.round = sharedRound{name: fmt.Sprint(t.name, i), capacity: quickSharers}
@@ -44,7 +43,7 @@ func (p requestPlace) addRepeatedErrors(s *service, t *tactic) {
 	names := strings.Fields(p.Errors)
 	often := p.target(s, t, ", repeatedly", func(m *move, f fault.Fault) {
 		name := names[m.target.tries%len(names)]
-		p.hit(m, m.with(f, params{"error": name}), p.poolSlots(m), quickRound)
+		p.hitQuickly(m, m.with(f, params{"error": name}), p.poolSlots(m))
 	})
 	often.burst = s.limitBurst(s.tuning.RepeatedBurst)
 	often.round.capacity = repeatedSharers

@@ -16,6 +16,8 @@ const (
 	// The sweep comes before all else for one in so many parts of a search, at most for maxHeadStart.
 	headStartShare = 2
 	maxHeadStart   = time.Minute
+	// A chain of the sweep may take so many times as long as planned. Callers that back off for seconds would hold up the cycles behind it.
+	maxOverrun = 2
 	// maxSweepRounds bounds a chain of the sweep.
 	maxSweepRounds = 64
 	// maxOccurrences is how many of the equal requests of one operation are hit.
@@ -69,10 +71,10 @@ type cheapOutcome struct {
 
 // add takes the record of the survey, and writes into it how long a search needs for the requests.
 func (w *sweep) add(r metrics.Record) {
-	tries := w.list(r.Profile)
-	if len(tries) == 0 {
+	if !slices.ContainsFunc(r.Profile.Requests, w.canHit) {
 		return
 	}
+	tries := w.list(r.Profile)
 	needed := time.Duration(r.DurationMS * float64(time.Millisecond))
 	for _, try := range tries {
 		if try.stage() == mainChanges && try.outcome.order == 0 {
@@ -80,7 +82,7 @@ func (w *sweep) add(r metrics.Record) {
 		}
 	}
 	r.Profile.Survey.SweepMS = needed.Milliseconds()
-	if w.HasRate {
+	if len(r.Profile.Survey.Operations) == 0 { // drivers and clients with a fixed rate cannot rest
 		return
 	}
 	slices.SortStableFunc(tries, compareTries)
@@ -92,6 +94,11 @@ func (w *sweep) add(r metrics.Record) {
 			w.changes++
 		}
 	}
+}
+
+func (w *sweep) canHit(request profile.Request) bool {
+	r, isTarget := w.canonicalRequest(request)
+	return isTarget && len(requestPlace{Request: r}.cheapOutcomes(w.service)) > 0
 }
 
 func (w *sweep) list(seen *profile.Profile) (tries []sweepTry) {

@@ -69,7 +69,7 @@ func defaultTuning() Tuning {
 		SingleNodeShares: map[string]float64{
 			atCrashPoints: 5, failingCalls: 2, atSteps: 0.5, atRareSteps: 0.5, atFunctions: 0.25, atActions: 0.25, overlapping: 0.5,
 		},
-		ApplicationShares: map[string]float64{atSteps: 0.6, failingCalls: 0.5},
+		ApplicationShares: map[string]float64{atSteps: 0.6, failingCalls: 0.5, silencingRequests: 3},
 
 		TrustedShare: 1.0 / 3,
 		WaitCost:     0.4,
