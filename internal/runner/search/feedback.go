@@ -82,7 +82,7 @@ func (g *Generator) Learn(c Cycle, r metrics.Record) (tried []string) {
 	g.observe(r, c.load, c.Observes == profile.Operations)
 	g.outages.addBacklog(c.moves[0].target, r)
 	if c.Observes == profile.Functions && r.Profile != nil && len(r.Profile.Gaps) > 0 {
-		addSweeps(g.service, func(k *kind) bool { return suits(k.Kind, fault.OnFunction) })
+		addIntensiveKinds(g.service, func(k *kind) bool { return suits(k.Kind, fault.OnFunction) })
 	}
 	isRepeat := g.repeats.add(c.moves[0].target.workload, r)
 	reached := slices.DeleteFunc(slices.Clone(c.moves), func(b booking) bool { return !b.wasReached(r) })

@@ -64,8 +64,8 @@ func addFunction(s *service, function profile.Function, rank int) {
 	}
 }
 
-// addSweeps repeats some of the kinds that draw their own places, and so need no profile.
-func addSweeps(s *service, selects func(*kind) bool) {
+// addIntensiveKinds repeats some of the kinds that draw their own places, and so need no profile.
+func addIntensiveKinds(s *service, selects func(*kind) bool) {
 	for _, k := range s.kinds {
 		if k.Weight == fault.Intensive && selects(k) {
 			s.table.add(target{kinds: k.names(), isDrawn: true, write: func(m *move) { addDrawn(m, k) }}, atFunctions, k.Spec.Name)

@@ -52,7 +52,7 @@ func (g *Generator) addTargets() {
 	addOtherWorkloads(s)
 	addCrashPoints(s)
 	addUnprofiledErrors(s)
-	addSweeps(s, func(k *kind) bool { return !suits(k.Kind, fault.OnFunction) })
+	addIntensiveKinds(s, func(k *kind) bool { return !suits(k.Kind, fault.OnFunction) })
 	addCoverage(s)
 }
 

@@ -1,14 +1,10 @@
 package search
 
 import (
-	"cmp"
 	"slices"
-	"strings"
 	"time"
 
-	"chaosctl/faults/fault"
 	"chaosctl/internal/metrics/profile"
-	"chaosctl/internal/runner/schedule"
 	"chaosctl/metrics"
 )
 
@@ -20,10 +16,6 @@ const (
 	maxOverrun = 2
 	// maxSweepRounds bounds a chain of the sweep.
 	maxSweepRounds = 64
-	// maxOccurrences is how many of the equal requests of one operation are hit.
-	maxOccurrences = 3
-	// roundOverhead is the time of a round besides its operations.
-	roundOverhead = 50 * time.Millisecond
 )
 
 // sweep gives each request of each operation each cheap outcome, one at a time.
@@ -37,36 +29,6 @@ type sweep struct {
 	targets []*target // in their order
 	changes int       // the number of those in the two stages of changes
 	cycles  int       // that it has begun
-}
-
-// sweepTry is one outcome at one request of one operation.
-type sweepTry struct {
-	operation profile.Operation
-	place     requestPlace
-	nth       int
-	outcome   cheapOutcome
-
-	isSecondary bool // an earlier try has the request in another operation, or it must wait for a timer
-	position    int  // of the request among those of its link and class
-}
-
-// untilDone returns the time from the start of the operation until its work is done.
-func (t sweepTry) untilDone() time.Duration {
-	return time.Duration(t.operation.LatencyMS+t.operation.WorkMS) * time.Millisecond
-}
-
-// duration estimates the time of the round. A second operation shows that the service has recovered.
-func (t sweepTry) duration() time.Duration {
-	return time.Duration(t.operation.LatencyMS)*time.Millisecond + t.untilDone() + roundOverhead
-}
-
-// cheapOutcome costs at most a connection, and its caller learns it at once.
-type cheapOutcome struct {
-	tactic  *tactic
-	variant int
-	error   string // of a server; empty for the other outcomes
-	order   int    // among those of its request
-	isMinor bool   // callers mostly treat it like an earlier one
 }
 
 // add takes the record of the survey, and writes into it how long a search needs for the requests.
@@ -128,121 +90,6 @@ func (w *sweep) list(seen *profile.Profile) (tries []sweepTry) {
 		positions[g] += min(len(places), 1)
 	}
 	return tries
-}
-
-// occurrences returns the operations that cause a request, once for each time. A pool sends its handshake for any operation, once the
-// fault has reset its connections.
-func occurrences(r profile.Request, survey *profile.Survey) (all []sweepTry) {
-	isIt := func(c profile.CausedRequest) bool { return c.Is(r) }
-	if classOf(r) == changes && slices.ContainsFunc(survey.Deferred, isIt) {
-		anyOne := profile.Operation{Name: schedule.AnyOperation, WorkMS: time.Second.Milliseconds()}
-		return []sweepTry{{operation: anyOne, nth: 1, isSecondary: true}}
-	}
-	for _, o := range survey.Operations {
-		i := slices.IndexFunc(o.Requests, isIt)
-		for nth := 1; i >= 0 && nth <= min(o.Requests[i].Times, maxOccurrences); nth++ {
-			all = append(all, sweepTry{operation: o, nth: nth})
-		}
-	}
-	switch {
-	case !r.IsHandshake:
-		return all
-	case len(all) > 0:
-		return all[:1]
-	}
-	return []sweepTry{{operation: profile.Operation{Name: schedule.AnyOperation}, nth: 1}}
-}
-
-// cheapOutcomes has the first error of the server early, because it reaches other code than any lost connection.
-func (p requestPlace) cheapOutcomes(s *service) (all []cheapOutcome) {
-	for _, t := range p.tactics(s, p.quickTypes()...) {
-		all = append(all, cheapOutcome{tactic: t})
-	}
-	for _, t := range s.tacticsFor(fault.OnFallibleRequest) {
-		for i, name := range strings.Fields(p.Errors) {
-			place := len(all)
-			if i == 0 {
-				place = min(1, place)
-			}
-			all = slices.Insert(all, place, cheapOutcome{tactic: t, error: name, isMinor: i > 0})
-		}
-	}
-	for _, t := range p.tactics(s, p.quickTypes()...) { // a reset raises another exception than a FIN
-		for variant := 1; variant < len(t.variants); variant++ {
-			all = append(all, cheapOutcome{tactic: t, variant: variant, isMinor: true})
-		}
-	}
-	for i := range all {
-		all[i].order = i
-	}
-	return all
-}
-
-// The stages of a sweep, in their order.
-const (
-	mainChanges   = iota // the main outcomes of each change
-	minorChanges         // its other outcomes, and the main ones of secondary tries
-	mainOthers           // the main outcomes of each read and handshake
-	similarOthers        // all the rest
-)
-
-func (t sweepTry) stage() int {
-	isChange := t.place.rank == changes
-	isMain := !t.isSecondary && !t.outcome.isMinor
-	switch {
-	case isChange && isMain:
-		return mainChanges
-	case isChange && t.isSecondary != t.outcome.isMinor:
-		return minorChanges
-	case isMain && t.nth == 1:
-		return mainOthers
-	}
-	return similarOthers
-}
-
-// compareTries gives each request of a class one outcome before any gets a second, and lets the links take turns.
-func compareTries(a, b sweepTry) int {
-	return cmp.Or(
-		a.stage()-b.stage(),
-		a.place.rank-b.place.rank,
-		a.outcome.order-b.outcome.order,
-		a.nth-b.nth,
-		a.position-b.position,
-	)
-}
-
-func (t sweepTry) target(s *service) target {
-	suffix := ""
-	if t.outcome.error != "" {
-		suffix = ", " + t.outcome.error
-	}
-	one := t.place.target(s, t.outcome.tactic, suffix, nil)
-	one.write = t.write
-	one.setup = setup{workload: one.workload, isSolo: true}
-	one.round = sharedRound{}
-	one.request = t.place.String()
-	one.priority = swept
-	one.isOnce = true // the tries in depth share their rounds, and have a load
-	return one
-}
-
-func (t sweepTry) write(m *move) {
-	f := t.outcome.tactic.variants[t.outcome.variant]
-	patience := max(waitFor(m.target), 2*t.untilDone())
-	f = m.with(m.aimed(f, m.cluster.selector(t.place.From)), params{
-		"request": t.place.Name, "peers": m.cluster.selector(t.place.To), "direction": "out",
-		"nth": t.nth, "count": 1, "wait": patience, "reconnect": t.place.IsHandshake,
-	})
-	if t.outcome.error != "" {
-		f = m.with(f, params{"error": t.outcome.error})
-	}
-	m.putAlone(t.operation.Name, m.lasting(f, max(quickRound, patience)))
-	m.expected = t.duration()
-}
-
-// putAlone adds a fault during which only one operation runs.
-func (m *move) putAlone(operation string, f fault.Fault) {
-	m.entries = append(m.entries, entry{Fault: f, event: schedule.Wait{Event: schedule.OnOperation, Operation: operation}})
 }
 
 // limitHeadStart lets the rest of a large sweep share the time with the other activities. It gets the time that remains when the next
