@@ -143,7 +143,7 @@ func (c *searchCounter) summarize(s *Summary, facts CampaignInfo) {
 			s.Search.Files = append(s.Search.Files, operation)
 		}
 	}
-	applySurvey(s, c.survey)
+	applySurvey(s, c.survey, facts.EndedAt.Sub(facts.StartedAt))
 	if c.tested == 0 && s.Verdict == Pass {
 		s.Verdict, s.Reasons = Inconclusive, append(s.Reasons, "no generated fault had an effect")
 	}

@@ -10,7 +10,7 @@ import (
 
 // applySurvey adds what follows from the survey with which a search has opened. The searches of earlier releases have none, and so keep
 // their verdicts.
-func applySurvey(s *Summary, survey *profile.Survey) {
+func applySurvey(s *Summary, survey *profile.Survey, took time.Duration) {
 	if survey == nil {
 		return
 	}
@@ -20,7 +20,7 @@ func applySurvey(s *Summary, survey *profile.Survey) {
 		return
 	}
 	const margin, step = 2, 5 * time.Second // the next start may be slower
-	needed := (margin*time.Duration(survey.SweepMS)*time.Millisecond + step).Truncate(step)
+	needed := (margin*max(took, time.Duration(survey.SweepMS)*time.Millisecond) + step).Truncate(step)
 	s.Verdict = Merge(s.Verdict, Inconclusive)
 	s.Reasons = append(s.Reasons, fmt.Sprintf("no finished cycle has hit a request between roles: the search needs --for %v or more", needed))
 }

@@ -68,7 +68,11 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 			return c.afterOutage(at), nil
 		}
 		followsSolo := at.isRushed && c.plan.isHurried && c.isSolo(at.next-1)
-		if followsSolo && (!c.isUndamaged(ctx, bursts) || c.mustSettle(earlierWindows)) {
+		if followsSolo && !c.isUndamaged(ctx, bursts) {
+			// The service has just served. Further operations would get no time for their work, and so count as lost too.
+			return progress{next: len(c.plan.schedule.Rounds), isRushed: c.audit.hasViolation()}, nil
+		}
+		if followsSolo && c.mustSettle(earlierWindows) {
 			return c.afterOutage(at), nil
 		}
 		err := c.faults.runRound(ctx, at.next, roundLoad{part: part, probes: probes, bursts: bursts})
@@ -82,7 +86,7 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 // beginRound reports whether the service has acknowledged a new change.
 func (c *chain) beginRound(ctx context.Context, bursts *clients.Bursts, round, firstWindow int) bool {
 	if c.isSolo(round) && c.plan.schedule.Burst == 1 {
-		return c.awaitSoloAck(ctx, bursts, func() bool { return c.mustSettle(firstWindow) })
+		return c.awaitSoloAck(ctx, bursts, round, func() bool { return c.mustSettle(firstWindow) })
 	}
 	isServing := c.withinLimit(ctx, bursts.BeginRound)
 	if c.isSolo(round) { // the rest of the burst cannot follow later

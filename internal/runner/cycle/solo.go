@@ -55,17 +55,23 @@ func repeatAlone(ctx, goesOn context.Context, bursts *clients.Bursts, operation 
 	}
 }
 
-// awaitSoloAck takes the place of a burst before a round whose operation runs alone. It reports whether the first client has got a change
-// acknowledged. If that takes long, the liveness check takes over, because only its wait can prove an outage.
-func (c *chain) awaitSoloAck(ctx context.Context, bursts *clients.Bursts, hasFailed func() bool) bool {
-	if c.trySoloAck(ctx, bursts, hasFailed) {
+// awaitSoloAck takes the place of a burst before a round whose operation runs alone. It reports whether the first client has been served.
+// If that takes long, the liveness check takes over, because only its wait can prove an outage.
+func (c *chain) awaitSoloAck(ctx context.Context, bursts *clients.Bursts, round int, hasFailed func() bool) bool {
+	operation := schedule.AnyOperation
+	if round > 0 && c.isSolo(round-1) {
+		operation = c.plan.schedule.Rounds[round-1].Operation()
+	}
+	if c.trySoloAck(ctx, bursts, operation, hasFailed) {
 		return true
 	}
 	isServing := !hasFailed() && c.guard.check(ctx, c.plan.roles.Serving(c.plan.settings.Nodes))
-	return isServing && c.trySoloAck(ctx, bursts, hasFailed)
+	return isServing && c.trySoloAck(ctx, bursts, schedule.AnyOperation, hasFailed)
 }
 
-func (c *chain) trySoloAck(ctx context.Context, bursts *clients.Bursts, hasFailed func() bool) (isAcked bool) {
+// trySoloAck repeats the operation of the last round until the service decides it, because the fault may have broken only that one. Any
+// change follows, because the next operation may need its data.
+func (c *chain) trySoloAck(ctx context.Context, bursts *clients.Bursts, operation string, hasFailed func() bool) (isAcked bool) {
 	const triesPerLimit = 5
 	limit := c.plan.settings.recoveryLimit()
 	resting, cancel := context.WithTimeout(ctx, limit)
@@ -75,6 +81,13 @@ func (c *chain) trySoloAck(ctx context.Context, bursts *clients.Bursts, hasFaile
 	}
 	trying, stop := context.WithTimeout(ctx, limit/triesPerLimit)
 	defer stop()
+	hasChoice := len(c.work.load.workload.Operations) > 1
+	if hasChoice && operation != schedule.AnyOperation {
+		isDecided := func(op history.Operation) bool { return !op.IsServerError() || hasFailed() }
+		if !repeatAlone(ctx, trying, bursts, operation, isDecided) {
+			return false
+		}
+	}
 	repeatAlone(ctx, trying, bursts, schedule.AnyOperation, func(op history.Operation) bool {
 		isAcked = op.Outcome == history.OK && op.Kind != history.Read
 		return isAcked || hasFailed()

@@ -148,7 +148,7 @@ func (p requestPlace) addQuick(s *service) {
 		often.round.capacity = repeatedSharers
 		once.priority = early
 		if p.isUrgent {
-			once.priority = everyday
+			once.priority = s.priorityOfRequests()
 			often.priority = early
 		}
 		s.table.add(once, atRequests, p.Link())

@@ -60,6 +60,7 @@ type Config struct {
 	Nodes, Quorum int
 	Writes        int // per cycle, unless Heavy
 	Concurrency   int
+	IsRestless    bool // its load has a fixed rate or comes from drivers, so no operation can run alone
 	IsApplication bool // its invariants read every operation again
 	Roles         history.Roles
 	Guarantees    history.Guarantees

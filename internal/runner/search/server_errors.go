@@ -26,7 +26,7 @@ func (p requestPlace) addErrors(s *service) {
 			once.round = sharedRound{name: fmt.Sprint(t.name, i), capacity: quickSharers}
 			switch {
 			case p.isUrgent && i == 0:
-				once.priority = everyday
+				once.priority = s.priorityOfRequests()
 			case p.isUrgent, i == 0:
 				once.priority = early
 			}

@@ -74,6 +74,14 @@ func (s *service) priorityOfWaits() priority {
 	return inDepth
 }
 
+// priorityOfRequests is that of the first shared rounds at requests. They take the place of a sweep that the load does not allow.
+func (s *service) priorityOfRequests() priority {
+	if s.Surveys && s.IsRestless {
+		return swept
+	}
+	return everyday
+}
+
 // priorityOfStorage is that of targets that look deep into the files of a node. A cluster first needs the time for its replication.
 func (s *service) priorityOfStorage() priority {
 	if s.Nodes == 1 {

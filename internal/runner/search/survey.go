@@ -33,7 +33,12 @@ func (s Settings) MostClients(concurrency int) int {
 
 // surveyCycle returns the cycle without faults that opens the search.
 func surveyCycle(s *service) Cycle {
-	t := target{setup: setup{observes: profile.Operations, isAlone: true, isSolo: true}, priority: promised, isOnce: true, write: func(*move) {}}
+	t := target{setup: setup{observes: profile.Operations, isAlone: true, isSolo: true}, priority: promised, isOnce: true}
+	t.write = func(m *move) {
+		if s.IsRestless { // only its ordinary load can show the requests
+			m.options.Load = measuringLoad
+		}
+	}
 	t.workload = s.generalWorkload()
 	return writeChain(s, s.table.add(t, observing), nil, s.For)
 }

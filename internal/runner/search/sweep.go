@@ -44,7 +44,7 @@ func (w *sweep) add(r metrics.Record) {
 		}
 	}
 	r.Profile.Survey.SweepMS = needed.Milliseconds()
-	if len(r.Profile.Survey.Operations) == 0 { // drivers and clients with a fixed rate cannot rest
+	if w.IsRestless {
 		return
 	}
 	slices.SortStableFunc(tries, compareTries)

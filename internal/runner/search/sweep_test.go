@@ -32,7 +32,7 @@ func shop() *campaign {
 	}
 	c.survey = profile.Survey{StartMS: 500, Clients: 32, Operations: []profile.Operation{
 		{Name: "browse", LatencyMS: 5, Requests: []profile.CausedRequest{causes(0, 1)}},
-		{Name: "order", LatencyMS: 10, Requests: []profile.CausedRequest{causes(0, 1), causes(2, 1), causes(3, 2), causes(4, 1)}},
+		{Name: "order", LatencyMS: 10, Requests: []profile.CausedRequest{causes(0, 1), causes(1, 2), causes(2, 1), causes(3, 2), causes(4, 1)}},
 	}}
 	c.survey.Deferred = []profile.CausedRequest{causes(5, 1), causes(6, 1)}
 	return c
@@ -95,7 +95,7 @@ func TestSmallApplicationGetsEachCheapOutcomeWithAnySeed(t *testing.T) {
 		"browse: SELECT FROM stock #1: reset_connections",
 		"order: SELECT FROM stock #1: reset_connections",
 		"*: INSERT INTO audit #1: drop_acks(end=close)",
-		"*: startup #1: drop_acks",
+		"order: startup #1: drop_acks",
 	} {
 		if !slices.Contains(first, want) {
 			t.Errorf("the sweep lacks %s", want)
@@ -111,6 +111,15 @@ func TestSmallApplicationGetsEachCheapOutcomeWithAnySeed(t *testing.T) {
 		if other := shop().run(t, shopConfig(t, seed), 5).swept(t); !slices.Equal(other, first) {
 			t.Errorf("seed %d sweeps %q", seed, other)
 		}
+	}
+}
+
+func TestSharedRoundsReplaceTheSweepAtAFixedRate(t *testing.T) {
+	config := shopConfig(t, 1)
+	config.IsRestless = true
+	c := shop().run(t, config, 1)
+	if c.schedules[0].Load == 0 || len(c.swept(t)) > 0 || !strings.Contains(c.schedules[1].Text, "request=") {
+		t.Errorf("the first cluster runs:\n%s", c.text())
 	}
 }
 

@@ -48,8 +48,8 @@ type cheapOutcome struct {
 	isMinor bool   // callers mostly treat it like an earlier one
 }
 
-// occurrences returns the operations that cause a request, once for each time. A pool sends its handshake for any operation, once the
-// fault has reset its connections.
+// occurrences returns the operations that cause a request, once for each time. The handshake of a pool has none. Its faults
+// must wait for a reconnect, and so share their rounds.
 func occurrences(r profile.Request, survey *profile.Survey) (all []sweepTry) {
 	isIt := func(c profile.CausedRequest) bool { return c.Is(r) }
 	if classOf(r) == changes && slices.ContainsFunc(survey.Deferred, isIt) {
@@ -62,13 +62,10 @@ func occurrences(r profile.Request, survey *profile.Survey) (all []sweepTry) {
 			all = append(all, sweepTry{operation: o, nth: nth})
 		}
 	}
-	switch {
-	case !r.IsHandshake:
-		return all
-	case len(all) > 0:
-		return all[:1]
+	if r.IsHandshake { // it is the same in each connection
+		return all[:min(len(all), 1)]
 	}
-	return []sweepTry{{operation: profile.Operation{Name: schedule.AnyOperation}, nth: 1}}
+	return all
 }
 
 // cheapOutcomes has the first error of the server early, because it reaches other code than any lost connection.
@@ -149,7 +146,7 @@ func (t sweepTry) write(m *move) {
 	patience := max(waitFor(m.target), 2*t.untilDone())
 	f = m.with(m.aimed(f, m.cluster.selector(t.place.From)), params{
 		"request": t.place.Name, "peers": m.cluster.selector(t.place.To), "direction": "out",
-		"nth": t.nth, "count": 1, "wait": patience, "reconnect": t.place.IsHandshake,
+		"nth": t.nth, "count": 1, "wait": patience,
 	})
 	if t.outcome.error != "" {
 		f = m.with(f, params{"error": t.outcome.error})
