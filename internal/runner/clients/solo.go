@@ -55,11 +55,11 @@ func (l *Load) SendTogether(ctx context.Context, clients int) (longest time.Dura
 		call := l.addCall(client)
 		r := l.begin(call, l.probeBeginner()(call))
 		l.mu.Unlock()
-		defer l.releaseClient(client)
 		running.Go(func() { results[i] = l.send(load.WithClient(ctx, client), r) })
 	}
 	running.Wait()
 	for _, op := range results {
+		l.releaseClient(op.Process)
 		longest = max(longest, op.Returned-op.Invoked)
 	}
 	return longest, !slices.ContainsFunc(results, isUnserved)

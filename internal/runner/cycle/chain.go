@@ -27,6 +27,8 @@ type chain struct {
 	work   *workChecker
 	guard  *restartGuard
 	survey *surveyor
+
+	solo soloRounds
 }
 
 // run runs rounds until a node needs a restart, or the nodes must settle. Without bursts, it runs one.
@@ -52,8 +54,9 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 	}
 	began := time.Now()
 	for at := from; ; {
-		if c.plan.hasOverrun(began) {
-			return progress{next: len(c.plan.schedule.Rounds)}, nil
+		at.next = c.nextWorthwhile(at.next, began)
+		if at.next == len(c.plan.schedule.Rounds) {
+			return progress{next: at.next}, nil
 		}
 		if suspects := c.suspects(at); len(suspects) > 0 {
 			if !c.withinLimit(ctx, bursts.AwaitAck) { // the clients notice a recovery sooner than the liveness check
@@ -67,7 +70,7 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 		if at.isRushed && !isServing { // another restart could end the outage before the liveness check has proven it
 			return c.afterOutage(at), nil
 		}
-		followsSolo := at.isRushed && c.plan.isHurried && c.isSolo(at.next-1)
+		followsSolo := at.isRushed && c.plan.isHurried && c.solo.last != ""
 		if followsSolo && !c.isUndamaged(ctx, bursts) {
 			// The service has just served. Further operations would get no time for their work, and so count as lost too.
 			return progress{next: len(c.plan.schedule.Rounds), isRushed: c.audit.hasViolation()}, nil
@@ -76,6 +79,7 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 			return c.afterOutage(at), nil
 		}
 		err := c.faults.runRound(ctx, at.next, roundLoad{part: part, probes: probes, bursts: bursts})
+		c.solo.add(c.plan.schedule.Rounds[at.next], c.lastFaultHadEffect())
 		at = progress{next: at.next + 1, isRushed: c.plan.isRushed(at.next) && !c.mustSettle(earlierWindows)}
 		if err != nil || !at.isRushed || c.hasNodeDown() {
 			return at, err
@@ -83,10 +87,29 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 	}
 }
 
+// nextWorthwhile returns the first round from a given one that the search has time for, or else the number of rounds.
+func (c *chain) nextWorthwhile(round int, began time.Time) int {
+	rounds := c.plan.schedule.Rounds
+	if c.plan.hasOverrun(began) {
+		return len(rounds)
+	}
+	for c.plan.isHurried && round < len(rounds) && c.solo.wouldMiss(rounds[round]) {
+		round++
+	}
+	return round
+}
+
+func (c *chain) lastFaultHadEffect() (had bool) {
+	c.rec.withHistory(func(h *history.History) {
+		had = len(h.FaultWindows) > 0 && h.FaultWindows[len(h.FaultWindows)-1].Effective
+	})
+	return had
+}
+
 // beginRound reports whether the service has acknowledged a new change.
 func (c *chain) beginRound(ctx context.Context, bursts *clients.Bursts, round, firstWindow int) bool {
 	if c.isSolo(round) && c.plan.schedule.Burst == 1 {
-		return c.awaitSoloAck(ctx, bursts, round, func() bool { return c.mustSettle(firstWindow) })
+		return c.awaitSoloAck(ctx, bursts, func() bool { return c.mustSettle(firstWindow) })
 	}
 	isServing := c.withinLimit(ctx, bursts.BeginRound)
 	if c.isSolo(round) { // the rest of the burst cannot follow later

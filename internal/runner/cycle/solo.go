@@ -1,6 +1,7 @@
 package cycle
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"time"
@@ -55,14 +56,46 @@ func repeatAlone(ctx, goesOn context.Context, bursts *clients.Bursts, operation 
 	}
 }
 
+// soloRounds is the part of a chain that remembers its rounds with one operation.
+type soloRounds struct {
+	last   string           // the operation of the last round; empty if all clients ran
+	wasHit map[soloAim]bool // it has an entry for each aim so far
+}
+
+// soloAim is the request at which the only fault of a round aims.
+type soloAim struct{ operation, request, nth, peers string }
+
+func aimOf(round schedule.Round) (_ soloAim, isAimed bool) {
+	if round.Operation() == "" || len(round.Faults) != 1 {
+		return soloAim{}, false
+	}
+	f := round.Faults[0]
+	return soloAim{round.Operation(), f.Param("request"), f.Param("nth"), f.Param("peers")}, true
+}
+
+// add takes a round that has run.
+func (s *soloRounds) add(round schedule.Round, hadEffect bool) {
+	s.last = round.Operation()
+	if aim, isAimed := aimOf(round); isAimed {
+		if s.wasHit == nil {
+			s.wasHit = map[soloAim]bool{}
+		}
+		s.wasHit[aim] = s.wasHit[aim] || hadEffect
+	}
+}
+
+// wouldMiss reports whether earlier rounds have only waited in vain for the request of a round. The survey may have seen a request that
+// no longer comes, such as one that fills a cache.
+func (s *soloRounds) wouldMiss(round schedule.Round) bool {
+	aim, isAimed := aimOf(round)
+	wasHit, wasTried := s.wasHit[aim]
+	return isAimed && wasTried && !wasHit
+}
+
 // awaitSoloAck takes the place of a burst before a round whose operation runs alone. It reports whether the first client has been served.
 // If that takes long, the liveness check takes over, because only its wait can prove an outage.
-func (c *chain) awaitSoloAck(ctx context.Context, bursts *clients.Bursts, round int, hasFailed func() bool) bool {
-	operation := schedule.AnyOperation
-	if round > 0 && c.isSolo(round-1) {
-		operation = c.plan.schedule.Rounds[round-1].Operation()
-	}
-	if c.trySoloAck(ctx, bursts, operation, hasFailed) {
+func (c *chain) awaitSoloAck(ctx context.Context, bursts *clients.Bursts, hasFailed func() bool) bool {
+	if c.trySoloAck(ctx, bursts, cmp.Or(c.solo.last, schedule.AnyOperation), hasFailed) {
 		return true
 	}
 	isServing := !hasFailed() && c.guard.check(ctx, c.plan.roles.Serving(c.plan.settings.Nodes))

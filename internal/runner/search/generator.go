@@ -121,7 +121,7 @@ type clusterAge struct {
 
 // nextCycle writes the cycle that follows others on their cluster.
 func (g *Generator) nextCycle(earlier []Cycle, remaining time.Duration, age clusterAge) (Cycle, bool) {
-	g.sweep.limitHeadStart(remaining)
+	g.sweep.prioritize(remaining)
 	avoided := g.repeats.drawAvoided(g.random)
 	fits := func(t *target) bool { return g.timeFor(t) <= max(remaining, 0) }
 	isWanted := func(t *target) bool { return fits(t) && (t.urgency() > inDepth || !avoided.has(t.workload, t.kinds)) }

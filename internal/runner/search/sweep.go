@@ -92,23 +92,40 @@ func (w *sweep) list(seen *profile.Profile) (tries []sweepTry) {
 	return tries
 }
 
-// limitHeadStart lets the rest of a large sweep share the time with the other activities. It gets the time that remains when the next
-// cycle begins.
+// prioritize ends the head start of a large sweep, whose rest then shares the time with the other activities. It gets the time that
+// remains when the next cycle begins.
 //
 // The head start counts the time of all clusters, so that several of them also get other faults early. The changes keep their
 // priority until that much time has passed on the clock: a failure may have given them back to the sweep, while other clusters were
 // busy with reads.
-func (w *sweep) limitHeadStart(remaining time.Duration) {
+func (w *sweep) prioritize(remaining time.Duration) {
 	headStart := min(w.For/headStartShare, maxHeadStart)
 	hasCycles := w.Cycles == 0 || w.cycles < max(1, w.Cycles/(2*headStartShare))
 	isEarly := w.For-remaining < headStart || w.cycles == 0
+	isAbsent := w.absentRequests()
 	for i, t := range w.targets {
 		hasTime := isEarly && i < w.changes || t.activity().spent < headStart
-		t.priority = everyday
-		if hasTime && hasCycles {
+		switch {
+		case isAbsent[t.aim] && t.tries == 0:
+			t.priority = inDepth
+		case hasTime && hasCycles:
 			t.priority = swept
+		default:
+			t.priority = everyday
 		}
 	}
+}
+
+// absentRequests returns those for which tries have only waited in vain. Their other outcomes wait until a second try has hit.
+func (w *sweep) absentRequests() map[sweepAim]bool {
+	isAbsent := map[sweepAim]bool{}
+	for _, t := range w.targets {
+		isAbsent[t.aim] = isAbsent[t.aim] || t.hasOnlyMissed()
+	}
+	for _, t := range w.targets {
+		isAbsent[t.aim] = isAbsent[t.aim] && t.hits == 0
+	}
+	return isAbsent
 }
 
 // untried returns the first target with a name that has had no try, or nil.
@@ -124,7 +141,7 @@ func (w *sweep) untried(name string) *target {
 // cost a cluster.
 func (w *sweep) postpone(failed *target) {
 	for _, t := range w.targets {
-		if t.request == failed.request {
+		if t.aim.request == failed.aim.request {
 			t.leaf().lot += float64(len(w.targets))
 		}
 	}

@@ -127,8 +127,18 @@ func TestFailedRequestWaitsForTheOthers(t *testing.T) {
 	c := shop()
 	c.failsAt = "INSERT INTO orders"
 	tried := strings.Join(c.run(t, shopConfig(t, 1), 4).tried, "\n")
-	if strings.Count(tried[:strings.Index(tried, "UPDATE stock: reset_connections")], c.failsAt) > 2 {
+	before, _, isTried := strings.Cut(tried, "UPDATE stock: reset_connections")
+	if !isTried || strings.Count(before, c.failsAt) > 2 {
 		t.Errorf("one bug keeps the other requests waiting:\n%s", tried)
+	}
+}
+
+func TestAbsentRequestCostsTwoWaits(t *testing.T) {
+	c := shop()
+	c.absent = "POST /messages"
+	c.run(t, shopConfig(t, 1), 10)
+	if c.waits != 2 {
+		t.Errorf("the sweep has waited %d times for a request that never comes", c.waits)
 	}
 }
 

@@ -29,6 +29,12 @@ type sweepTry struct {
 	position    int  // of the request among those of its link and class
 }
 
+// sweepAim is the place of a try, which all its outcomes share.
+type sweepAim struct {
+	operation, request string
+	nth                int
+}
+
 // untilDone returns the time from the start of the operation until its work is done.
 func (t sweepTry) untilDone() time.Duration {
 	return time.Duration(t.operation.LatencyMS+t.operation.WorkMS) * time.Millisecond
@@ -135,7 +141,7 @@ func (t sweepTry) target(s *service) target {
 	one.write = t.write
 	one.setup = setup{workload: one.workload, isSolo: true}
 	one.round = sharedRound{}
-	one.request = t.place.String()
+	one.aim = sweepAim{t.operation.Name, t.place.String(), t.nth}
 	one.priority = swept
 	one.isOnce = true // the tries in depth share their rounds, and have a load
 	return one

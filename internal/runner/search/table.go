@@ -42,9 +42,9 @@ type setup struct {
 
 // target is a fault at one place during one kind of work, such as a kill at a rename during catch-up.
 type target struct {
-	name    string   // empty if results do not list it
-	kinds   []string // of its fault, as in metrics.KindsIn
-	request string   // that the sweep hits; else empty
+	name  string   // empty if results do not list it
+	kinds []string // of its fault, as in metrics.KindsIn
+	aim   sweepAim // zero outside of the sweep
 	setup
 	write     func(*move)
 	round     sharedRound

@@ -17,7 +17,7 @@ func holder(t *testing.T, paths ...string) int {
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer file.Close()
+		t.Cleanup(func() { file.Close() })
 		cmd.ExtraFiles = append(cmd.ExtraFiles, file)
 	}
 	stdin, err := cmd.StdinPipe()
