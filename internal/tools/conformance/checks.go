@@ -10,6 +10,7 @@ import (
 
 	"chaosctl/faults/fault"
 	"chaosctl/internal/sys/wait"
+	"chaosctl/metrics/history"
 )
 
 // A fault stays in place for its own duration, within these limits, so that it has something to affect.
@@ -161,6 +162,9 @@ func (b *bench) sameSeed(ctx context.Context) (err, left error) {
 			t.seed = seed
 			if err := t.injectAndHeal(ctx); err != nil {
 				return err
+			}
+			if _, isAtRequests := t.injection.Window().Facts[history.RequestsHit]; isAtRequests {
+				return nil // the traffic has chosen its nodes
 			}
 			key, nodes := choice{seed, t.primary}, t.injection.Window().Nodes
 			if before, ok := chosen[key]; ok && !slices.Equal(before, nodes) {
