@@ -33,5 +33,9 @@ func TestSearchThatEndsBeforeItsSweepSaysHowLongItNeeds(t *testing.T) {
 
 func TestUnknownOperationIsRefused(t *testing.T) {
 	t.Parallel()
-	checkoutProject(t).ask(2, "run", "--system", "checkout.yaml", "--schedule", `on operation "pay" pause with(burst=1)`)
+	r := checkoutProject(t).run(t, currentUser(), "run", "--system", "checkout.yaml", "--schedule", `on operation "pay" pause with(burst=1)`)
+	r.wantStatus(t, 2)
+	if !strings.Contains(r.stderr, "no such operation; choose one of order") {
+		t.Errorf("the error is %s", r.stderr)
+	}
 }

@@ -42,6 +42,9 @@ func addPromises(s *service) {
 	}
 	if s.Guarantees.Durable && !s.Guarantees.Unsynced {
 		onData("synced", observed, s.kindFor(fault.OnSync), "all")
+		if s.table.price != nil { // it also tests durable, so an application has a verdict after a single restart
+			slices.Reverse(s.table.promises)
+		}
 	}
 	if restart != nil && s.Nodes > 1 { // it also shows how each role starts
 		promise := ""
