@@ -172,7 +172,7 @@ func (s Shard) run(ctx context.Context, parent *child.Parent, r *cycle.Runner, r
 		r.Emit(event.Event{Type: event.SeededLossChecked, SeededLoss: &loss})
 		return
 	}
-	r.Continues = func(number int) bool { return s.continues(number) } //nolint:gocritic // a method value would not see a sequel
+	r.Continues = s.continues
 	for number := s.First; r.HasCluster() || ctx.Err() == nil && (number == s.First || s.continues(number-1)); number++ {
 		if s.Generated != nil {
 			s.advance(r, number)
@@ -197,6 +197,7 @@ func (s Shard) run(ctx context.Context, parent *child.Parent, r *cycle.Runner, r
 				break
 			}
 			s.receiveSequel(ctx, parent, r)
+			r.Continues = s.continues // the earlier method value has a copy of the shard without its sequel
 		}
 	}
 	if ctx.Err() != nil {

@@ -17,7 +17,7 @@ import (
 // customer whose basket one lost request has blocked for good.
 type users struct {
 	seen int            // the number of ended operations that open reflects
-	open map[debt]claim // empty while nobody has failed
+	open map[debt]claim // empty until an operation of a client fails
 	// mayDecline has the operations whose refusals need no further test: one has passed by itself, or awaits the control.
 	mayDecline map[string]bool
 }

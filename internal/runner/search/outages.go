@@ -110,8 +110,8 @@ func (o *outages) addHang(role string, k *kind) {
 	o.hanging[o.table.add(t, observing)] = role
 }
 
-// addBacklog takes the record of a try. If the service has mostly accepted changes while a dependency hung, somebody must deliver them
-// later. So that dependency is also away during a large burst, after which its callers have more work than fits into one batch.
+// addBacklog takes the record of a try. If the service has mostly accepted changes while a dependency hung, it buffers them. That
+// dependency is then also down during a large burst, after which its callers have more work than fits into one batch.
 func (o *outages) addBacklog(tried *target, r metrics.Record) {
 	role, isHang := o.hanging[tried]
 	if !isHang || r.FaultCoverage == nil || 2*r.FaultCoverage.Acked <= r.FaultCoverage.Contained {
