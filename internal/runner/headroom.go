@@ -41,7 +41,11 @@ type headroom struct {
 func newHeadroom() *headroom { return &headroom{starts: map[*try]int{}, hasStarted: map[*try]bool{}} }
 
 // observe halves the number of clusters while a cycle runs again, because the others may have made it miss a time limit.
+// A service that starts slowly gets one cluster for each processor: its restarts would starve further ones, and each would pay a start.
 func (h *headroom) observe(d delivery, running int) {
+	if d.Record != nil && d.Record.Profile != nil && d.Record.Profile.Survey.StartsSlowly() {
+		h.perCore = 1
+	}
 	switch {
 	case d.hasEnded, d.Type == event.StageStarted && d.Stage == "start":
 		delete(h.hasStarted, d.from)

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"chaosctl/internal/metrics/profile"
+	"chaosctl/metrics"
 	"chaosctl/runner/event"
 )
 
@@ -34,6 +36,18 @@ func TestRepeatedCycleRunsBesideFewerClusters(t *testing.T) {
 		h.observe(step.delivery, 8)
 		if got := h.update(h.at.Add(time.Second), 0, 4, 2); got != step.want {
 			t.Errorf("step %d: a fifth cluster is admitted: %v", i, got)
+		}
+	}
+}
+
+func TestServiceThatStartsSlowlyGetsOneClusterForEachProcessor(t *testing.T) {
+	for start, want := range map[time.Duration]bool{time.Second: true, profile.SlowStart: false} {
+		h := newHeadroom()
+		h.at = time.Now()
+		survey := metrics.Record{Profile: &profile.Profile{Survey: &profile.Survey{StartMS: start.Milliseconds()}}}
+		h.observe(delivery{from: &try{}, Event: event.Event{Type: event.CycleFinished, Record: &survey}}, 2)
+		if got := h.update(h.at.Add(time.Second), 0, 2, 2); got != want {
+			t.Errorf("after a start of %v, a third cluster is admitted: %v", start, got)
 		}
 	}
 }

@@ -1,6 +1,12 @@
 package profile
 
-import "slices"
+import (
+	"slices"
+	"time"
+)
+
+// SlowStart is the default limit of a recovery. A start that takes longer can keep the processors from another cluster for all that time.
+const SlowStart = 5 * time.Second
 
 // Survey holds the measurements of a service without faults, with which a search opens.
 type Survey struct {
@@ -16,6 +22,9 @@ type Survey struct {
 	// SweepMS is its estimate of the time until each request that changes something has had a fault. It is 0 if no request can get one.
 	SweepMS int64 `json:"sweep_ms,omitempty"`
 }
+
+// StartsSlowly reports whether a start takes SlowStart or more. The receiver may be nil.
+func (s *Survey) StartsSlowly() bool { return s != nil && s.StartMS >= SlowStart.Milliseconds() }
 
 // HasCause reports whether one of the operations causes a request.
 func (s *Survey) HasCause(r CausedRequest) bool {

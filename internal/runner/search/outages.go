@@ -96,7 +96,18 @@ func (o *outages) addOutages(role string) {
 	members := o.cluster.members(role)
 	longer := max(o.duration(), o.outlasting(longestTimeout))
 	o.table.add(outageOf("longer outage of "+role, restart, members, longer), waiting, "leases", role)
+	if o.isBehindWorkers(role) {
+		o.addBacklogFor(role)
+		return
+	}
 	o.addOnce(outageOf("outage of "+role, restart, members, o.duration()), profiling)
+}
+
+// isBehindWorkers reports whether only roles that serve no client call a dependency. Its work then piles up while it is down.
+func (o *outages) isBehindWorkers(role string) bool {
+	serves := func(name string) bool { return o.Roles.Of(o.cluster.members(name)[0]).Serves }
+	callers := o.callers(role)
+	return len(callers) > 0 && !serves(role) && !slices.ContainsFunc(callers, serves)
 }
 
 // addHang follows the cycles for the guarantees, because it needs no restart.
@@ -110,22 +121,28 @@ func (o *outages) addHang(role string, k *kind) {
 	o.hanging[o.table.add(t, observing)] = role
 }
 
-// addBacklog takes the record of a try. If the service has mostly accepted changes while a dependency hung, it buffers them. That
-// dependency is then also down during a large burst, after which its callers have more work than fits into one batch.
+// addBacklog takes the record of a try. If the service has mostly accepted changes while a dependency hung, it buffers them.
 func (o *outages) addBacklog(tried *target, r metrics.Record) {
 	role, isHang := o.hanging[tried]
-	if !isHang || r.FaultCoverage == nil || 2*r.FaultCoverage.Acked <= r.FaultCoverage.Contained {
-		return
+	if isHang && r.FaultCoverage != nil && 2*r.FaultCoverage.Acked > r.FaultCoverage.Contained {
+		o.addBacklogFor(role)
 	}
+}
+
+// addBacklogFor keeps a dependency down during a large burst, after which its callers have more work than fits into one batch. That
+// follows the hangs, unless it is a third party.
+func (o *outages) addBacklogFor(role string) {
 	members := o.cluster.members(role)
 	k := o.kindFor(fault.OnRestart)
+	urgency := promised
 	if o.Roles.Of(members[0]).External {
 		k = o.separator()
+		urgency = profiling
 	}
 	if k != nil {
 		t := outageOf("backlog for "+role, k, members, o.duration())
 		t.burst = o.limitBurst(o.tuning.Growth * o.tuning.HeavyBurst)
-		o.addOnce(t, profiling)
+		o.addOnce(t, urgency)
 	}
 }
 

@@ -158,7 +158,12 @@ func (p requestPlace) addQuick(s *service) {
 
 // addSlow adds the outcomes for which a caller must wait. A round stalls only one role, so that the others can act on the delay.
 func (p requestPlace) addSlow(s *service) {
-	limit := func(m *move) time.Duration { return s.outlasting(usualTimeout << min(m.target.hits, 2)) }
+	limit := func(m *move) time.Duration {
+		if m.target.isSilent && m.target.hits == 0 { // the connection stays dead after the fault
+			return quickRound
+		}
+		return s.outlasting(usualTimeout << min(m.target.hits, 2))
+	}
 	for _, t := range p.tactics(s, fault.OnSlowRequest) {
 		once := p.target(s, t, "", func(m *move, f fault.Fault) { p.hit(m, f, 1, limit(m)) })
 		once.round.name += p.From
@@ -175,16 +180,22 @@ func (p requestPlace) addSlow(s *service) {
 			often.priority = s.priorityOfWaits()
 		}
 		once.priority = p.priorityOfSlow(s, once.isSilent)
+		if once.isSilent && once.priority == profiling {
+			often.priority = profiling
+		}
 		s.table.add(once, activity, p.Link())
 		s.table.add(often, activity, p.Link())
 	}
 }
 
-// priorityOfSlow begins the first waits of each link beside the everyday faults. A missing timeout takes over a minute to prove.
+// priorityOfSlow begins the first waits of each link beside the everyday faults. Silence comes even before them, because a missing
+// timeout takes over a minute to prove.
 func (p requestPlace) priorityOfSlow(s *service, isSilent bool) priority {
 	switch {
 	case !p.isUrgent:
 		return inDepth
+	case s.Elastic && p.isFirst && isSilent && p.rank != reads && s.speed.setUp < profile.SlowStart:
+		return profiling
 	case s.Elastic && p.isFirst && p.rank == changes:
 		return everyday
 	case isSilent && !p.isFirst:

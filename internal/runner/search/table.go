@@ -188,6 +188,10 @@ func (tb *table) next(accepts func(*target) bool) *target {
 			return t
 		}
 	}
+	// Its proof takes over a minute of waiting, whatever it costs.
+	if t := tb.root.choose(func(t *target) bool { return t.isSilent && t.urgency() == profiling && accepts(t) }); t != nil {
+		return t
+	}
 	levels := []priority{profiling, everyday, early}
 	if tb.price != nil { // the cost orders all first tries
 		levels = []priority{early}
