@@ -57,12 +57,20 @@ type Diagnosis struct {
 	Hint  string    `json:"hint,omitempty"` // as in Finding, of the last case
 	// Known accepts the failure, because the other faults of the schedule do not cause it.
 	Known *KnownFailure `json:"known,omitempty"`
+
+	// Narrowing replaces all other fields but the signature. It holds for all schedules.
+	Narrowing *Narrowing `json:"narrowing,omitempty"`
+}
+
+// isAbout takes a symptom as it is stored. Tracing it to a request may have changed its scope since.
+func (d Diagnosis) isAbout(s Symptom) bool {
+	return s.Signature == d.Signature && (s.Overlaps(d.Scope) || len(s.Candidates) > 0 && d.Request != "")
 }
 
 // diagnosisOf returns the zero value if no trial has run.
 func diagnosisOf(r Record, s Symptom) Diagnosis {
 	for _, d := range r.Diagnoses {
-		if d.Signature == s.Signature && d.Operation == s.Operation {
+		if d.Narrowing == nil && d.Signature == s.Signature && d.Operation == s.Operation && d.Request == s.Request {
 			return d
 		}
 	}
@@ -76,13 +84,40 @@ func attributed(r Record, s Symptom) Symptom {
 		return attributedWithoutTrial(r, s)
 	}
 	smallest := cases[len(cases)-1]
+	wasUntraced := s.Interruption == nil
 	s.Disk = cases[0].Disk
+	s.Request = smallest.Request
+	s.Role = smallest.Role
+	s.Interruption = tracedIn(s, smallest)
+	s.IsUnlinked = s.IsUnlinked || smallest.Interruption != nil && len(s.Candidates) == 0 && wasUntraced
+	if smallest.Interruption != nil {
+		s.Disk = smallest.Disk
+		s.Writes = ""
+		s.Candidates = nil
+	}
 	s.Title = smallest.Title
 	s.Cause = smallest.Cause
 	if smallest.PowerCut == nil || s.lacksLinkToDisk() {
 		s.PowerCut = nil
 	}
 	return s
+}
+
+// tracedIn returns the interruption that a trial has shown. It keeps the steps of the cycle itself, because its story shows them.
+func tracedIn(own, trial Symptom) *Interruption {
+	if trial.Interruption == nil {
+		return nil
+	}
+	i := *trial.Interruption
+	i.Fault = ""
+	i.Key = ""
+	i.Steps = nil
+	if own.Interruption != nil && own.Interruption.Request == i.Request {
+		i.Fault = own.Interruption.Fault
+		i.Key = own.Interruption.Key
+		i.Steps = own.Interruption.Steps
+	}
+	return &i
 }
 
 // lacksLinkToDisk reports whether only the order of events links a failure to unsynced files. A double charge after a power cut needs

@@ -2,8 +2,10 @@ package metrics
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"chaosctl/internal/metrics/excerpt"
 	"chaosctl/internal/metrics/harshness"
@@ -41,6 +43,8 @@ type Failure struct {
 	Loss     *Loss     `json:"loss,omitempty"`
 	PowerCut *PowerCut `json:"power_cut,omitempty"`
 	Stall    *Stall    `json:"stall,omitempty"`
+
+	Interruption *Interruption `json:"interruption,omitempty"` // as in Symptom
 
 	Cause     Attribution `json:"cause,omitzero"`
 	Alongside []Signature `json:"alongside,omitempty"` // the other failures of its example
@@ -120,6 +124,7 @@ func newFailureExample(r Record, f Finding, s Symptom, position int) failureExam
 	}
 	isTried := s.Cause.Shown && s.Cause.Schedule != ""
 	isAmbiguous := !s.Cause.Shown && !areOfOneKind(faults)
+	isUntraced := s.Interruption == nil || len(s.Interruption.Steps) == 0 && !isTried
 	isExact := len(faults) > 0 && faults[len(faults)-1].Point != "" && (len(faults) == 1 || s.SeenMS > 0)
 	e := failureExample{
 		Failure: Failure{
@@ -127,10 +132,11 @@ func newFailureExample(r Record, f Finding, s Symptom, position int) failureExam
 			Checker: f.Checker, Verdict: f.Verdict, Guarantee: f.Guarantee, Fault: r.Group(), Cycle: r.Cycle, Schedule: r.FaultSpec,
 			Reason: cmp.Or(s.Reason, f.Reason), Keys: f.Keys, Following: s.Following, Points: pointsOfFailure(r),
 			Excerpt: Excerpt(r.FaultSpec, r.FaultWindows, s.SeenMS), Trial: smallerTrial(r, s), Hint: hintOf(r, f),
+			Interruption: s.Interruption,
 		},
 		finding: f, harshness: level,
 		complexity: []int{
-			countIf(level >= harshness.PowerCut), countIf(isAmbiguous), int(level), countIf(!isTried), countIf(!isExact),
+			countIf(isUntraced), countIf(level >= harshness.PowerCut), countIf(isAmbiguous), int(level), countIf(!isTried), countIf(!isExact),
 			len(r.FaultWindows), position, len(r.PrecededBy), len(r.FaultSpec), r.Cycle,
 		},
 	}
@@ -139,6 +145,9 @@ func newFailureExample(r Record, f Finding, s Symptom, position int) failureExam
 	}
 	if position > 0 && len(f.Keys) > 0 {
 		e.Key = f.Keys[0]
+	}
+	if s.Interruption != nil && slices.Index(f.Keys, s.Interruption.Key) > 0 { // the first key belongs to another request
+		e.Key = s.Interruption.Key
 	}
 	return e
 }
@@ -158,7 +167,8 @@ func (c *failureCounter) sorted() (all []Failure) {
 			compareCauses(c.clearest(a), c.clearest(b)), cmp.Compare(a.checker, b.checker),
 			cmp.Compare(a.guarantee, b.guarantee), cmp.Compare(a.signature, b.signature),
 			cmp.Compare(c.simplest[a].harshness, c.simplest[b].harshness), cmp.Compare(a.scope.Disk, b.scope.Disk),
-			cmp.Compare(a.scope.Writes, b.scope.Writes), cmp.Compare(a.scope.Operation, b.scope.Operation))
+			cmp.Compare(a.scope.Writes, b.scope.Writes), cmp.Compare(a.scope.Operation, b.scope.Operation),
+			cmp.Compare(a.scope.Request, b.scope.Request), cmp.Compare(a.scope.Role, b.scope.Role))
 	}) {
 		f := c.simplest[key].Failure
 		f.Cycles = c.counts[key]
@@ -167,21 +177,38 @@ func (c *failureCounter) sorted() (all []Failure) {
 	return all
 }
 
-// joined counts a loss whose writes are neither clearly old nor the newest with a like one whose writes are.
+// joined counts a failure with a like one whose scope is clearer. Its writes may be neither clearly old nor the newest, its faults may
+// have hit several roles, or its request may have fewer masks.
 func (c *failureCounter) joined() *failureCounter {
 	joined := &failureCounter{counts: maps.Clone(c.counts), simplest: maps.Clone(c.simplest)}
-	for key := range c.simplest {
-		for _, writes := range []string{NewestWrites, OldWrites} {
-			clearer := key
-			clearer.scope.Writes = writes
-			if key.scope.Writes == "" && c.counts[clearer] > 0 {
-				joined.counts[clearer] += c.counts[key]
-				delete(joined.simplest, key)
-				break
-			}
+	clearestFirst := slices.SortedFunc(maps.Keys(c.simplest), func(a, b failureKey) int {
+		return cmp.Or(b.scope.clarity()-a.scope.clarity(), cmp.Compare(fmt.Sprint(a), fmt.Sprint(b)))
+	})
+	for i, key := range clearestFirst {
+		first := slices.IndexFunc(clearestFirst[:i], func(clearer failureKey) bool {
+			_, isKept := joined.simplest[clearer]
+			return isKept && clearer.standsFor(key)
+		})
+		if first >= 0 {
+			joined.counts[clearestFirst[first]] += c.counts[key]
+			delete(joined.simplest, key)
 		}
 	}
 	return joined
+}
+
+func (s Scope) clarity() int {
+	return countIf(s.Writes != "") + countIf(s.Role != "") + strings.Count(s.Request, "*")
+}
+
+// standsFor reports whether a key only adds to another one.
+func (k failureKey) standsFor(other failureKey) bool {
+	other.scope.Writes = cmp.Or(other.scope.Writes, k.scope.Writes)
+	other.scope.Role = cmp.Or(other.scope.Role, k.scope.Role)
+	if coversRequest(k.scope.Request, other.scope.Request) {
+		other.scope.Request = k.scope.Request
+	}
+	return k == other
 }
 
 // clearest returns the clearest finding of all failures with the signature of one, so that the mildest of them comes first.

@@ -101,8 +101,11 @@ func (r Record) Failures() []Symptom {
 	deciding := decidingFindings(r)
 	var all symptoms
 	for _, s := range r.Symptoms {
-		if hasFailed(deciding, s.Checker) {
-			all.add(s)
+		if !hasFailed(deciding, s.Checker) {
+			continue
+		}
+		for _, one := range narrowed(r, s) {
+			all.add(one)
 		}
 	}
 	all.addFindings(deciding, r.FaultWindows)
@@ -116,16 +119,28 @@ func (r Record) Failures() []Symptom {
 func (r Record) WithDiagnoses(all []Diagnosis) Record {
 	r.Diagnoses = nil
 	for _, d := range slices.Backward(all) {
-		isAbout := func(s Symptom) bool { return s.Signature == d.Signature && s.Overlaps(d.Scope) }
-		if d.Schedule != r.FaultSpec || !slices.ContainsFunc(r.Symptoms, isAbout) {
+		if d.Schedule != r.FaultSpec && d.Narrowing == nil || !slices.ContainsFunc(r.Symptoms, d.isAbout) {
 			continue
 		}
 		r.Diagnoses = append(r.Diagnoses, d)
-		if d.Known != nil && !slices.ContainsFunc(r.Known, d.Known.equals) {
-			r.Known = append(slices.Clip(r.Known), *d.Known)
+		if d.Known != nil {
+			r.addKnown(*d.Known)
+		}
+	}
+	for _, d := range r.Diagnoses {
+		if d.Narrowing != nil {
+			r.addKnown(MatchKnown(d.Narrowing.Known, r)...)
 		}
 	}
 	return r
+}
+
+func (r *Record) addKnown(entries ...KnownFailure) {
+	for _, k := range entries {
+		if !slices.ContainsFunc(r.Known, k.equals) {
+			r.Known = append(slices.Clip(r.Known), k)
+		}
+	}
 }
 
 // Lost returns the number of acknowledged writes that were proven lost.

@@ -12,7 +12,7 @@ type KnownFailure struct {
 	Scope
 	Note string `json:"note,omitempty"`
 	// Faults are the kinds that must all have had an effect before the symptom. A signature without a message of the service needs
-	// them, because all losses look alike. The kind "none" stands for a symptom before any fault.
+	// them, because all losses look alike. The kind "none" stands for a symptom before any fault. An entry with a request needs none.
 	Faults []string `json:"faults,omitempty"`
 }
 
@@ -26,13 +26,45 @@ func (k KnownFailure) matches(r Record, s Symptom, entries []KnownFailure) bool 
 	if !k.mayMatch(r, s) {
 		return false
 	}
+	if k.Request != "" {
+		return s.Request != "" || areAllOwn(s, entries)
+	}
 	if s.Message != "" || slices.Contains(k.Faults, noFault) {
 		return true
 	}
 	named := SuspectedKnown(entries, r, s)
 	return !slices.ContainsFunc(suspectsOf(r, s), func(w history.FaultWindow) bool {
-		return !slices.ContainsFunc(named, func(other KnownFailure) bool { return other.namesFault(w) })
+		return !slices.ContainsFunc(named, func(other KnownFailure) bool { return other.namesFault(w, r.Roles) })
 	})
+}
+
+// areAllOwn reports whether each failed operation of a symptom was seen to be interrupted, and only at requests that have entries.
+// That needs no trial.
+func areAllOwn(s Symptom, entries []KnownFailure) bool {
+	lacksEntry := func(request string) bool {
+		return !slices.ContainsFunc(entries, func(k KnownFailure) bool { return k.Names(s) && k.acceptsAnyFaultAt(request) })
+	}
+	return !slices.ContainsFunc(s.Candidates, func(c Candidates) bool { return len(c.Own) == 0 || slices.ContainsFunc(c.Own, lacksEntry) })
+}
+
+func (k KnownFailure) acceptsAnyFaultAt(request string) bool {
+	return len(k.Faults) == 0 && k.Request != "" && isSameRequest(k.Request, request)
+}
+
+// mayMatchRequest is mayMatch for an entry with a request. With faults, it also accepts operations without a link to that request.
+func (k KnownFailure) mayMatchRequest(r Record, s Symptom) bool {
+	switch {
+	case s.Request == "":
+		return slices.ContainsFunc(s.Candidates, func(c Candidates) bool { return slices.ContainsFunc(c.Requests, k.acceptsAnyFaultAt) })
+	case len(k.Faults) == 0:
+		return !s.IsUnlinked
+	}
+	return includes(kindsOf(faultsBefore(r, undated(s))...), k.Faults)
+}
+
+// namesRole reports whether a fault has hit the role of the entry, if it has one.
+func (k KnownFailure) namesRole(w history.FaultWindow, roles history.Roles) bool {
+	return k.Role == "" || slices.Contains(rolesHitBy(w, roles), k.Role)
 }
 
 // SuspectedKnown returns the entries that match a failure of a cycle, or that would if its other faults were harmless.
@@ -50,6 +82,10 @@ func (k KnownFailure) mayMatch(r Record, s Symptom) bool {
 	switch {
 	case !k.Names(s):
 		return false
+	case k.Request != "":
+		return k.mayMatchRequest(r, s)
+	case k.Role != "" && !slices.ContainsFunc(suspects, func(w history.FaultWindow) bool { return k.namesRole(w, r.Roles) }):
+		return false
 	case len(k.Faults) == 0:
 		return s.Message != ""
 	case slices.Contains(k.Faults, noFault):
@@ -57,7 +93,8 @@ func (k KnownFailure) mayMatch(r Record, s Symptom) bool {
 	case len(suspects) == 0:
 		return k.namesEffects(r, undated(s))
 	}
-	return includes(kindsOf(before...), k.Faults) && slices.ContainsFunc(suspects, k.namesFault)
+	return includes(kindsOf(before...), k.Faults) &&
+		slices.ContainsFunc(suspects, func(w history.FaultWindow) bool { return k.namesFault(w, r.Roles) })
 }
 
 // undated removes the time from the symptom of a user's check. Releases up to 0.6.0 did not know that time, so their entries name
@@ -74,13 +111,13 @@ func (k KnownFailure) namesEffects(r Record, s Symptom) bool {
 	return includes(kindsBefore(r, s), k.Faults) && k.namesLastRound(r, s)
 }
 
-// namesFault reports whether the entry has a kind of a fault, and allows for its harm to the disk.
-func (k KnownFailure) namesFault(w history.FaultWindow) bool {
+// namesFault reports whether the entry has a kind of a fault and its role, and allows for its harm to the disk.
+func (k KnownFailure) namesFault(w history.FaultWindow, roles history.Roles) bool {
 	kinds := kindsOf(w)
 	if diskAfter(w) == FaultyDisk && k.Disk != "" && k.Disk != FaultyDisk { // its restart alone does not stand for it
 		kinds = kinds[:1]
 	}
-	return len(intersection(k.Faults, kinds)) > 0
+	return len(intersection(k.Faults, kinds)) > 0 && k.namesRole(w, roles)
 }
 
 // Names reports whether the entry has the signature and the scope of a symptom, whatever its faults.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 )
 
 // proposal is an entry that would accept a new failure.
@@ -13,6 +14,8 @@ type proposal struct {
 	of      failureName
 	kinds   []string // all by which an entry can name its faults
 	isGuess bool     // it names several faults of a chain, which no trial has told apart
+
+	hasOperations bool // it is about the data of operations, and no outage or crash
 }
 
 // genericError matches the messages with which unrelated operations fail alike.
@@ -22,6 +25,9 @@ var genericError = regexp.MustCompile(`(?i)^\W*\w*\W*$|internal (server )?error|
 // may be a missing sync. So a failure that also happens at a milder fault needs one for each.
 func proposalsFor(r Record, s Symptom) (all []proposal) {
 	own := proposal{KnownFailure: KnownFailure{Signature: s.Signature, Scope: s.Scope}, of: failureName{s.Signature, s.Scope}}
+	if s.Request != "" {
+		return []proposal{own.atRequest(r, s)}
+	}
 	if s.Message != "" {
 		if r.Family == "" && !genericError.MatchString(s.Message) { // the workload decides whether a write or an overwrite meets it
 			own.Operation = ""
@@ -35,6 +41,7 @@ func proposalsFor(r Record, s Symptom) (all []proposal) {
 			all = append(all, p)
 		}
 		p.Disk = c.Disk
+		p.Role = c.Role
 		p.Writes = cmp.Or(c.Writes, s.Writes)
 		all = append(all, p)
 	}
@@ -55,6 +62,23 @@ func proposalsFor(r Record, s Symptom) (all []proposal) {
 	return []proposal{own}
 }
 
+// atRequest names faults only if the request does not explain all failed operations.
+func (p proposal) atRequest(r Record, s Symptom) proposal {
+	p.Disk = ""
+	p.hasOperations = s.Message == "" && s.Checker != RecoveryTimeCheck && !isCrash(s)
+	if !s.IsUnlinked {
+		return p
+	}
+	if s.Cause.Shown {
+		return p.naming(s.Cause.Faults)
+	}
+	var kinds []string
+	for _, w := range suspectsOf(r, s) {
+		kinds = withNew(kinds, KindsIn(w.Fault)...)
+	}
+	return p.naming(kinds)
+}
+
 func (p proposal) naming(kinds []string) proposal {
 	if len(kinds) == 0 {
 		kinds = []string{noFault}
@@ -69,7 +93,35 @@ func (p proposal) replaces(other proposal) bool {
 	if other.isGuess && !p.isGuess {
 		other.Disk = ""
 	}
-	return p.Signature == other.Signature && p.Overlaps(other.Scope) && includes(other.kinds, p.Faults)
+	isAtSameRequest := p.Request == other.Request || coversRequest(p.Request, other.Request)
+	isAsBroad := p.Request == "" && len(p.Faults) == 0 && p.Role == "" || isAtSameRequest && len(p.Faults) <= len(other.kinds)
+	if p.Request != "" && len(p.Faults) == 0 && len(other.Faults) > 0 { // only the other one accepts operations without a link
+		return false
+	}
+	hasRole := p.Role == "" || p.Role == other.Role || other.isGuess
+	return p.Signature == other.Signature && p.Overlaps(other.Scope) && includes(other.kinds, p.Faults) && isAsBroad && hasRole
+}
+
+// requestsOfLink is the number of requests of one link with the same outage or crash that blames the link. A client that never
+// reconnects breaks at each of them.
+const requestsOfLink = 3
+
+// withLinks adds an entry for each link that requestsOfLink blames.
+func withLinks(all []proposal) []proposal {
+	requests := map[failureName][]string{}
+	for _, p := range all {
+		if p.Request == "" || p.hasOperations {
+			continue
+		}
+		request := p.Request
+		p.Request = linkOf(request) + ": " + anyRequest
+		name := failureName{p.Signature, p.Scope}
+		requests[name] = withNew(requests[name], request)
+		if len(requests[name]) == requestsOfLink {
+			all = append(all, p)
+		}
+	}
+	return all
 }
 
 // proposals holds each proposal once, under its text.
@@ -82,11 +134,18 @@ func (all proposals) needed() (kept []proposal) {
 		sorted = append(sorted, p)
 	}
 	rank := func(p proposal) []int {
-		return []int{countIf(p.isGuess), len(p.kinds), countIf(p.Writes == ""), countIf(p.Scope != p.of.scope)}
+		isOfLink := strings.HasSuffix(p.Request, ": "+anyRequest)
+		return []int{
+			countIf(p.isGuess), len(p.kinds), countIf(p.Request != ""), countIf(!isOfLink), -strings.Count(p.Request, "*"),
+			countIf(p.Role != ""), countIf(p.Writes == ""), countIf(p.Scope != p.of.scope),
+		}
 	}
-	slices.SortFunc(sorted, func(a, b proposal) int {
+	byRank := func(a, b proposal) int {
 		return cmp.Or(slices.Compare(rank(a), rank(b)), cmp.Compare(fmt.Sprint(a), fmt.Sprint(b)))
-	})
+	}
+	slices.SortFunc(sorted, byRank)
+	sorted = withLinks(sorted)
+	slices.SortFunc(sorted, byRank)
 	for _, p := range sorted {
 		if !slices.ContainsFunc(kept, func(other proposal) bool { return other.replaces(p) }) {
 			kept = append(kept, p)
@@ -98,7 +157,9 @@ func (all proposals) needed() (kept []proposal) {
 // addTo lists each needed entry under one failure.
 func (all proposals) addTo(failures []Failure) {
 	for _, p := range all.needed() {
-		i := slices.IndexFunc(failures, func(f Failure) bool { return !f.Known && f.Signature == p.of.signature && f.Overlaps(p.of.scope) })
+		i := slices.IndexFunc(failures, func(f Failure) bool {
+			return !f.Known && f.Signature == p.of.signature && f.Overlaps(p.of.scope) && (f.Request == "") == (p.Request == "")
+		})
 		if i >= 0 && len(failures[i].Entries) < MaxKeys {
 			p.Note = failures[i].Title
 			failures[i].Entries = append(failures[i].Entries, p.KnownFailure)

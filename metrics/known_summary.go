@@ -54,13 +54,20 @@ func (c *knownCounter) add(r Record) {
 // withoutUnclear is failureCounter.joined for entries.
 func withoutUnclear(entries []KnownFailure) []KnownFailure {
 	return slices.DeleteFunc(slices.Clone(entries), func(k KnownFailure) bool {
-		return k.Writes == "" && slices.ContainsFunc(entries, func(other KnownFailure) bool { return other.Writes != "" && other.Overlaps(k.Scope) })
+		return slices.ContainsFunc(entries, func(other KnownFailure) bool { return other.clarity() > k.clarity() && other.Overlaps(k.Scope) })
 	})
 }
 
 func (k *KnownSummary) addNarrower(s Symptom) {
 	narrower := k.KnownFailure
+	if k.Request != "" {
+		return
+	}
 	narrower.Scope = s.Scope
+	if s.Request != "" && !s.IsUnlinked {
+		narrower.Faults = nil
+		narrower.Disk = ""
+	}
 	if !k.Signature.Matches(s.Signature) {
 		narrower.Signature = s.Signature
 	}
@@ -96,7 +103,12 @@ func (c *knownCounter) mismatch(k KnownFailure) string {
 	case len(others) == 0:
 		return ""
 	case !slices.ContainsFunc(others, func(name failureName) bool { return k.Overlaps(name.scope) }):
+		if k.Request != "" || k.Role != "" {
+			return "its signature also came at another request or role, which counts as new"
+		}
 		return "its signature also came with another disk, other writes or another operation, which counts as new"
+	case k.Request != "":
+		return "its signature also came without evidence that links each failed operation to its request"
 	case len(k.Faults) == 0:
 		return "its signature has no message of the service, so the entry must name its faults"
 	}

@@ -7,6 +7,8 @@ type Scope struct {
 	Disk      string `json:"disk,omitempty"`      // of a loss: intact, power_cut or faulty
 	Writes    string `json:"writes,omitempty"`    // of a loss: newest or old
 	Operation string `json:"operation,omitempty"` // of an outage: a name, or all
+	Request   string `json:"request,omitempty"`   // to which it has been traced, as in Interruption
+	Role      string `json:"role,omitempty"`      // whose processes or disks its faults have hit, if it has no request
 }
 
 // The values of a Scope.
@@ -22,7 +24,9 @@ const (
 // Overlaps reports whether two scopes may belong to one failure.
 func (s Scope) Overlaps(other Scope) bool {
 	agree := func(a, b string) bool { return a == "" || b == "" || a == b }
-	return agree(s.Disk, other.Disk) && agree(s.Writes, other.Writes) && agree(s.Operation, other.Operation)
+	isAtSameRequest := s.Request == "" || other.Request == "" || isSameRequest(s.Request, other.Request)
+	return agree(s.Disk, other.Disk) && agree(s.Writes, other.Writes) && agree(s.Operation, other.Operation) &&
+		isAtSameRequest && agree(s.Role, other.Role)
 }
 
 // Heading returns the title of a failure with the words that set its scope apart from the usual one.

@@ -10,11 +10,14 @@ import (
 )
 
 // findSuspects returns Symptom.Suspects: the faults since the nodes last settled without the symptom, and those that met its lost writes.
+// It leaves out those that a chain has cleared.
 func findSuspects(m *model.Model, s Symptom, nearLoss []history.FaultWindow) []int {
 	lastRound := 0
+	areAllCleared := true // then the damage has taken longer to show
 	for _, w := range m.FaultWindows {
 		if hasActed(w) && s.follows(w) {
 			lastRound = max(lastRound, w.Settlings)
+			areAllCleared = areAllCleared && w.Cleared
 		}
 	}
 	suspects := []int{}
@@ -22,7 +25,8 @@ func findSuspects(m *model.Model, s Symptom, nearLoss []history.FaultWindow) []i
 		isSame := func(other history.FaultWindow) bool {
 			return other.ID == w.ID && other.InjectStarted == w.InjectStarted
 		}
-		if hasActed(w) && s.follows(w) && w.Settlings == lastRound || slices.ContainsFunc(nearLoss, isSame) {
+		isRecent := hasActed(w) && s.follows(w) && w.Settlings == lastRound
+		if (isRecent || slices.ContainsFunc(nearLoss, isSame)) && (!w.Cleared || areAllCleared) {
 			suspects = append(suspects, i)
 		}
 	}

@@ -49,6 +49,12 @@ type Symptom struct {
 	PowerCut *PowerCut `json:"power_cut,omitempty"`
 	Stall    *Stall    `json:"stall,omitempty"`
 
+	// Interruption is set if it has been traced to a request. Otherwise it may have Candidates.
+	Interruption *Interruption `json:"interruption,omitempty"`
+	Candidates   []Candidates  `json:"candidates,omitempty"`
+	// IsUnlinked means that its only faults have aimed at that request, but some of its failed operations have no link to it.
+	IsUnlinked bool `json:"unlinked,omitempty"`
+
 	// Suspects has the positions in Record.FaultWindows of the faults that may have caused it alone. Records of earlier releases have nil.
 	Suspects []int `json:"suspects,omitzero"`
 	// Cause is set by Record.Failures.
@@ -75,8 +81,11 @@ func symptomsOf(m *model.Model, deciding []Finding) []Symptom {
 		narrowLoss(m, &all[i], deciding)
 		all[i].PowerCut = powerCutBefore(m, all[i])
 	}
-	all = withoutConsequences(m, all, deciding)
-	return all.sorted(deciding)
+	var split symptoms
+	for _, s := range withoutConsequences(m, all, deciding) {
+		split = append(split, traced(m, s)...)
+	}
+	return split.sorted(deciding)
 }
 
 // symptomKind is the part of a failure's names that does not come from the service.
@@ -139,6 +148,7 @@ func (all *symptoms) add(s Symptom) {
 		return
 	}
 	same.absorb(s)
+	same.IsUnlinked = same.IsUnlinked || s.IsUnlinked
 	if s.SeenMS > 0 && (same.SeenMS == 0 || s.SeenMS < same.SeenMS) {
 		same.SeenMS = s.SeenMS
 	}

@@ -77,6 +77,7 @@ func (c *crash) symptom() Symptom {
 
 func (c *crash) releasedSignature() Signature {
 	released := *c
+	released.Frame = cmp.Or(c.FormerFrame, c.Frame)
 	if c.Former != "" {
 		released.Crash = message.Crash{Message: c.Former}
 	}
@@ -122,7 +123,7 @@ func (all *crashes) addLines(m *model.Model) {
 		}
 		reason := fmt.Sprintf("the log of %s says %q", m.Roles.Label(l.Node), message.OneLine(l.Line))
 		if c := all.add(m, l.Node, during, crashLogCheck, reason); c.Message == "" {
-			c.Crash = cmp.Or(message.Crash{Message: l.Message, Frame: l.Frame}, message.At([]string{l.Line}, 0))
+			c.Crash = cmp.Or(message.Crash{Message: l.Message, Frame: l.Frame, FormerFrame: l.FormerFrame}, message.At([]string{l.Line}, 0))
 			c.isDamage = l.Damage
 			c.at = l.Until
 		}
@@ -158,7 +159,7 @@ func (all *crashes) addExits(m *model.Model) {
 }
 
 func (c *crash) endWith(e history.Exit) {
-	c.Crash = cmp.Or(c.Crash, message.Crash{Message: e.Message, Frame: e.Frame, Former: e.FormerMessage})
+	c.Crash = cmp.Or(c.Crash, message.Crash{Message: e.Message, Frame: e.Frame, Former: e.FormerMessage, FormerFrame: e.FormerFrame})
 	c.at = min(e.At, cmp.Or(c.at, e.At))
 	if !e.Expected {
 		c.status = e.Status

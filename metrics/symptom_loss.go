@@ -85,8 +85,29 @@ func describeDataLoss(m *model.Model, s *Symptom, deciding []Finding) {
 func suspect(m *model.Model, s *Symptom, faults []history.FaultWindow) []history.FaultWindow {
 	s.Suspects = findSuspects(m, *s, faults)
 	all := performed(m.FaultWindows, func(i int) bool { return slices.Contains(s.Suspects, i) })
-	s.Disk = diskAfter(all...)
+	s.Disk = diskAfter(slices.DeleteFunc(slices.Clone(all), func(w history.FaultWindow) bool { return sparesTrustedDisk(m, *s, w) })...)
 	return all
+}
+
+// sparesTrustedDisk reports whether a power cut has hit only trusted data, and nothing shows that it took any. The evidence would be
+// a lost operation that had its response before the cut. The application may have acknowledged a later one without a commit.
+func sparesTrustedDisk(m *model.Model, s Symptom, w history.FaultWindow) bool {
+	isOwnData := func(node int) bool {
+		role := m.Roles.Of(node)
+		return !role.Trusted && (role.HoldsData || len(m.Roles) == 0)
+	}
+	isTrusted := func(node int) bool { return m.Roles.Of(node).Trusted }
+	if diskAfter(w) != PowerCutDisk || slices.ContainsFunc(w.Nodes, isOwnData) || !slices.ContainsFunc(w.Nodes, isTrusted) {
+		return false
+	}
+	tasks, _ := failedTasks(m, s)
+	if len(tasks) == 0 && m.Expectations.Family != history.Applications { // its clients talk to the trusted role itself
+		return false
+	}
+	return !slices.ContainsFunc(tasks, func(task model.Task) bool {
+		last := task[len(task)-1]
+		return last.Outcome == history.OK && last.Returned < w.InjectStarted
+	})
 }
 
 // describeLoss names a fault only if no other kind is suspected.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/internal/metrics/problem"
 	"chaosctl/metrics"
 	"chaosctl/reports/internal/screen"
 )
@@ -17,14 +18,27 @@ const maxTitle = 100
 func (r result) listProblems() (all []screen.Paragraph) {
 	for i, p := range r.problems[:r.listed] {
 		p.Title = screen.Shorten(printable(p.Title), maxTitle)
-		heading := paragraph(fmt.Sprintf("%s%d. ", r.sign(metrics.Fail), i+1), p.String())
-		all = append(all, r.painted(metrics.Fail, heading.Worth(worthAdvice)))
+		heading := paragraph(fmt.Sprintf("%s%d. ", r.sign(metrics.Fail), i+1), headingOf(p)...)
+		heading = r.painted(metrics.Fail, heading.Worth(worthAdvice))
+		if p.Interruption != nil { // its last line names the request
+			heading = heading.Keep(screen.Height)
+		}
+		all = append(all, heading)
 		all = append(all, r.example(p.Failures[0], i == 0)...)
 	}
 	if more := len(r.problems) - r.listed; more > 0 {
 		all = append(all, paragraph("  ", fmt.Sprintf("and %d more", more)))
 	}
 	return all
+}
+
+// headingOf begins a line with the request, so that its name is not wrapped.
+func headingOf(p problem.Problem) []string {
+	if p.Interruption == nil {
+		return []string{p.String()}
+	}
+	before, after := p.Interruption.Condition()
+	return []string{p.Title + " " + before, strings.TrimSpace(p.Interruption.Request + " " + after)}
 }
 
 // milderFailures counts the cycles with an error or without a verdict. If they decide the campaign, the first gets its evidence.
@@ -79,6 +93,9 @@ func (r result) example(f metrics.Failure, isFirst bool) (all []screen.Paragraph
 func (r result) describeSchedule(f metrics.Failure) []string {
 	if f.Cause.Schedule != "" {
 		return []string{r.style.Brief(f.Cause.Schedule), listOf(pointPrefix(f.Cause.Schedule), f.Cause.Points)}
+	}
+	if f.Excerpt != "" && f.Interruption != nil && f.Interruption.Fault != "" {
+		return []string{"a chain with " + r.style.Brief(f.Interruption.Fault)}
 	}
 	if rounds, part, isLong := strings.Cut(f.Excerpt, ": "); isLong { // most of its points belong to other rounds
 		return []string{rounds + ": " + r.style.Brief(part)}

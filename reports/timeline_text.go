@@ -37,7 +37,9 @@ func PrintTimeline(w io.Writer, t timeline.Timeline, style TimelineStyle) error 
 	for _, f := range t.Failures {
 		p.remark("  "+p.sign(metrics.Fail)+" ", f.Headline())
 		p.remark("      ", f.Checker+": "+f.Reason)
-		p.remark("      ", describeCause(f.Cause))
+		if f.Interruption == nil || f.Cause.Folder != "" {
+			p.remark("      ", describeCause(f.Cause))
+		}
 		p.remark("      ", describeConsequences(f.Following))
 	}
 	p.remark("    ", describeNeeds(t.Needs))
@@ -161,6 +163,8 @@ func (p printer) event(e timeline.Event) {
 	switch {
 	case e.Kind == timeline.Output, e.Kind == timeline.Disk, e.Kind == timeline.Loss, e.Kind == timeline.Stall, e.Kind == timeline.Call: // their ends matter, too
 		parts = splitAtSpaces(p.shorten(parts[0], 2*(columns-prefix)-prefix), columns-prefix)
+	case e.Kind == timeline.Request:
+		parts = splitAtSpaces(strings.ReplaceAll(parts[0], "→", p.ascii("→", "->")), columns-prefix)
 	case len(e.Requests) > 0: // its words name the nodes
 		parts = splitAtSpaces(printable(strings.ReplaceAll(e.Words, "→", p.ascii("→", "->"))), columns-prefix)
 	case len(e.Labels)+len(e.Contents) == 0, len(e.Detail) > columns, e.Words != "":

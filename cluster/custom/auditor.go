@@ -44,6 +44,23 @@ func (a auditor) EvaluateSince(ctx context.Context, n cluster.NodeConfig, name s
 	return a.evaluateLists(ctx, n, i, time.Time{})
 }
 
+// EvaluateWithOffenders is Evaluate, but a broken invariant without each also names its operations.
+func (a auditor) EvaluateWithOffenders(ctx context.Context, n cluster.NodeConfig, name string) history.Evaluation {
+	i := a.requests.invariants[name]
+	if i.each != "" {
+		return a.Evaluate(ctx, n, name)
+	}
+	call := a.callWithLists(n, time.Time{})
+	e, got := a.evaluateCall(ctx, i, call)
+	if !e.IsBroken() || !request.IsFailure(got.Rejection) {
+		return e
+	}
+	if keys := i.Offenders(ctx, got, call); len(keys) > 0 {
+		e.Offenders = &history.Missing{Count: len(keys), Keys: keys[:min(len(keys), maxMissingKeys)]}
+	}
+	return e
+}
+
 // EvaluateWithout is EvaluateSince, but the lists also have the operations that began before the time in $unknown instead of $acked.
 func (a auditor) EvaluateWithout(ctx context.Context, n cluster.NodeConfig, name string, before time.Time) history.Evaluation {
 	i := a.requests.invariants[name]
@@ -55,15 +72,25 @@ func (a auditor) EvaluateWithout(ctx context.Context, n cluster.NodeConfig, name
 
 // evaluateLists evaluates an invariant without each. The operations that began before a time do not count as acknowledged.
 func (a auditor) evaluateLists(ctx context.Context, n cluster.NodeConfig, i invariantRequest, since time.Time) history.Evaluation {
+	e, _ := a.evaluateCall(ctx, i, a.callWithLists(n, since))
+	return e
+}
+
+// callWithLists returns the call for a request that is sent now.
+func (a auditor) callWithLists(n cluster.NodeConfig, since time.Time) request.Call {
 	asked := a.ledger.now()
-	got, size := a.fetch(ctx, sender{session: a.session, client: a.state.pool().Reader}, i.Request, request.Call{
+	return request.Call{
 		Variables: a.variables(n),
 		Lists:     func(condition string) (map[string]string, error) { return a.ledger.lists(condition, asked, since) },
-	})
+	}
+}
+
+func (a auditor) evaluateCall(ctx context.Context, i invariantRequest, call request.Call) (history.Evaluation, request.Response) {
+	got, size := a.fetch(ctx, sender{session: a.session, client: a.state.pool().Reader}, i.Request, call)
 	e := a.evaluationOf(ctx, got, i.Condition() == "")
 	e.Pages = size.pages
 	e.Items = size.items
-	return e
+	return e, got
 }
 
 // listSize is zero unless a list was read to its end.

@@ -28,6 +28,8 @@ type knownFailure struct {
 	Disk      string `yaml:"disk"`
 	Writes    string `yaml:"writes"`
 	Operation string `yaml:"operation"`
+	Request   string `yaml:"request"`
+	Role      string `yaml:"role"`
 }
 
 type knownList []system.KnownFailure
@@ -70,6 +72,7 @@ func decodeKnown(d *decoder, path string, node ast.Node) (all knownList) {
 		d.decode(name, element, reflect.ValueOf(&k).Elem())
 		k.Signature = strings.TrimSpace(k.Signature)
 		k.Note = strings.TrimSpace(k.Note)
+		k.Request = linkOfRequest.ReplaceAllString(strings.TrimSpace(k.Request), "$1 → $2: ")
 		if len(d.all) == before {
 			k.check(d.mistakes, name)
 		}
@@ -78,13 +81,19 @@ func decodeKnown(d *decoder, path string, node ast.Node) (all knownList) {
 	return all
 }
 
-var kindName = regexp.MustCompile(`^[a-z][a-z0-9_-]{0,63}$`)
+var (
+	kindName      = regexp.MustCompile(`^[a-z][a-z0-9_-]{0,63}$`)
+	linkOfRequest = regexp.MustCompile(`^([\w.-]+?) *(?:->|→) *([\w.-]+): *`)
+	requestName   = regexp.MustCompile(`^[\w.-]+ → [\w.-]+: \S`)
+)
 
 func (k knownFailure) check(m *mistakes, path string) {
 	if k.Signature == "" {
 		m.add(path+".signature", "it is missing: copy it from the result of a campaign")
 	}
-	for key, text := range map[string]string{"signature": k.Signature, "note": k.Note, "operation": k.Operation} {
+	for key, text := range map[string]string{
+		"signature": k.Signature, "note": k.Note, "operation": k.Operation, "request": k.Request, "role": k.Role,
+	} {
 		if len(text) > maxKnownText {
 			m.add(path+"."+key, "it has more than the limit of %d bytes", maxKnownText)
 		}
@@ -94,6 +103,12 @@ func (k knownFailure) check(m *mistakes, path string) {
 	}
 	if !slices.Contains([]string{"", "newest", "old"}, k.Writes) {
 		m.add(path+".writes", "%q must be newest or old", k.Writes)
+	}
+	if k.Request != "" && !requestName.MatchString(k.Request) {
+		m.add(path+".request", `%q must have two roles and a name, as in "api → db: COMMIT"`, k.Request)
+	}
+	if k.Request != "" && k.Role != "" {
+		m.add(path+".role", "a request has its roles already: remove one of the two keys")
 	}
 	for _, name := range k.Faults {
 		if !kindName.MatchString(name) || name == "all" {

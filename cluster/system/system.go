@@ -98,6 +98,7 @@ type KnownFailure struct {
 	Faults    []string
 
 	Disk, Writes, Operation string
+	Request, Role           string
 }
 
 // Traits returns the fields of the same names as one value.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"chaosctl/cluster/lab"
@@ -48,18 +49,29 @@ func CheckServiceName(name string) error {
 	return nil
 }
 
-// members returns the nodes of a role, one bit each, or 0 if there is no such role.
-func (p *Params) members(role string) (nodes uint64) {
-	for _, node := range p.roles.Members(role) {
-		nodes |= 1 << node
+// members returns the nodes of a role, one bit each, or 0 if there is no such role. A text such as api/2 selects the second node of one.
+func (p *Params) members(text string) (nodes uint64) {
+	role, position, hasPosition := strings.Cut(text, "/")
+	for i, node := range p.roles.Members(role) {
+		if !hasPosition || position == strconv.Itoa(i+1) {
+			nodes |= 1 << node
+		}
 	}
 	return nodes
+}
+
+// NodeParams returns the names of the parameters that select nodes.
+func (f Fault) NodeParams() []string {
+	return each.Map(f.nodes, func(p nodeParam) string { return p.name })
 }
 
 // suggestRole completes the problem with a text that selects nothing.
 func (p *Params) suggestRole(text string, words ...string) string {
 	if len(p.roles) == 0 {
 		return ""
+	}
+	if role, _, _ := strings.Cut(text, "/"); p.members(role) != 0 {
+		return fmt.Sprintf(" of the role %s, whose last one is %s/%d", role, role, len(p.roles.Members(role)))
 	}
 	names := each.Map(p.roles, func(role history.Role) string { return role.Name })
 	if similar := similarNames(text, append(words, names...)); len(similar) > 0 {

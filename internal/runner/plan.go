@@ -14,6 +14,7 @@ import (
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/sys/usage"
+	"chaosctl/metrics"
 	"chaosctl/metrics/check"
 )
 
@@ -107,6 +108,8 @@ func (p *Plan) NameCheckers() {
 // runner returns the runner of a schedule's cycles, without its lab, server and files.
 func (p *Plan) runner(s schedule.Schedule) *cycle.Runner {
 	r := &cycle.Runner{
+		LogsRequests: slices.ContainsFunc(p.Known, func(k metrics.KnownFailure) bool { return k.Request != "" }),
+
 		Settings: p.With(s.Options), Campaign: p.ID, Schedule: s, Log: p.Service.Log, Checkers: check.All(),
 		RequestTimeout: p.Service.Defaults.RequestTimeout, ReadTimeout: p.Service.ReadTimeout,
 		Roles: p.Service.Roles, Reuse: p.Reuse, Replayed: p.Replayed, Drawn: p.Drawn,

@@ -103,7 +103,7 @@ func (s *replaySource) report(facts *metrics.CampaignInfo) {
 	}
 }
 
-// regressionShare divides the time and the cycles of a campaign. Beyond that part, a regression test gets only its first try.
+// regressionShare divides the time and the cycles of a campaign. Beyond that part, a regression test gets only the tries that it owes.
 const regressionShare = 3
 
 // regressionTest is the source of one element of Campaign.Regressions.
@@ -113,7 +113,7 @@ type regressionTest struct {
 }
 
 func (s *regressionTest) next() *try {
-	if s.tally.Tries() > 0 && !s.isWithinShare() {
+	if s.tally.Tries() > 0 && !s.tally.OwesTry() && !s.isWithinShare() {
 		return nil
 	}
 	return s.taskSource.next()

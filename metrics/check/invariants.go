@@ -106,6 +106,10 @@ func violation(m *model.Model, v history.Invariant, broken, held *history.Evalua
 		when = fmt.Sprintf("at %s, after %s without load or faults (--max-recovery)", clock(broken.Ended), clock(waited.Length()))
 	}
 	f := Fail(nil, "%s on %s %s; %s; the response was %s", what, m.Roles.Label(broken.Node), when, course(m, v, broken, held), clean(broken.Detail, 300))
+	if named := broken.Offenders; named != nil {
+		f = Fail(named.Keys, "%s; %s", describeOffenders(v, named), f.Reason)
+		f = withNumber(f, "keys", named.Count)
+	}
 	if broken.Pages > 0 {
 		f.Reason += fmt.Sprintf(" (pages: %d, items: %d)", broken.Pages, broken.Items)
 	}
@@ -123,14 +127,26 @@ func violation(m *model.Model, v history.Invariant, broken, held *history.Evalua
 	return f
 }
 
+func describeOffenders(v history.Invariant, named *history.Missing) string {
+	if v.ReadsBack() {
+		return "missing or wrong: " + listKeys(named)
+	}
+	return "broken by " + listKeys(named)
+}
+
+func listKeys(named *history.Missing) string {
+	const most = 5
+	text := strings.Join(named.Keys[:min(len(named.Keys), most)], ", ")
+	if more := named.Count - most; more > 0 {
+		text += fmt.Sprintf(" and %d more", more)
+	}
+	return text
+}
+
 // missingOperations names the operations that an invariant with each has not found.
 func missingOperations(m *model.Model, v history.Invariant, broken *history.Evaluation, when string) metrics.Finding {
-	const most = 5
 	keys := broken.Missing.Keys
-	named := strings.Join(keys[:min(len(keys), most)], ", ")
-	if more := broken.Missing.Count - most; more > 0 {
-		named += fmt.Sprintf(" and %d more", more)
-	}
+	named := listKeys(broken.Missing)
 	problem := "are missing or wrong"
 	if broken.Missing.Unanswered == broken.Missing.Count {
 		problem = "could not be read back"

@@ -55,6 +55,9 @@ type Evaluation struct {
 	// Tolerated counts the operations that it did not find, and that an undoing operation may or may not have removed.
 	Tolerated int `json:"tolerated,omitempty"`
 
+	// Offenders has the operations because of which an invariant without Each is broken, if those are known.
+	Offenders *Missing `json:"offenders,omitempty"`
+
 	// Of an invariant that joins the items of pages:
 	Pages int `json:"pages,omitempty"`
 	Items int `json:"items,omitempty"`

@@ -113,6 +113,8 @@ type Exit struct {
 	Frame   string `json:"frame,omitempty"` // the innermost function of the program itself
 	// FormerMessage is the line of a stack that releases took for the message. Their signatures have it.
 	FormerMessage string `json:"former_message,omitempty"`
+	// FormerFrame is the function of a library that releases took for Frame.
+	FormerFrame string `json:"former_frame,omitempty"`
 }
 
 // Restart is the restart of a killed node on its own data. The node stays cut off from the others
@@ -151,8 +153,9 @@ type CrashLine struct {
 	Until time.Duration `json:"until,omitempty"`
 
 	// As in Exit, from the lines around it. Only the first crash line between From and Until has them.
-	Message string `json:"message,omitempty"`
-	Frame   string `json:"frame,omitempty"`
+	Message     string `json:"message,omitempty"`
+	Frame       string `json:"frame,omitempty"`
+	FormerFrame string `json:"former_frame,omitempty"`
 }
 
 // LeaderReport is the answer of a system that was asked for its leader.
@@ -230,6 +233,9 @@ type History struct {
 	Checkout string `json:"checkout,omitempty"`
 	// Output holds the unusual lines of the logs of a failed cycle, in the order of time. It decides no verdict.
 	Output []OutputLine `json:"output,omitempty"`
+	// Requests holds the requests between the roles of a failed cycle, in the order of time. It decides no verdict. A long cycle lacks
+	// the older ones that were undisturbed.
+	Requests []Request `json:"requests,omitempty"`
 	// EarlierPeaks holds, by resource, the samples at which rises ended in earlier cycles on the same cluster.
 	EarlierPeaks map[string][]ResourceUsage `json:"earlier_peaks,omitempty"`
 }

@@ -88,7 +88,7 @@ func (t *trackedFailure) absentFrom(row *indexRow) {
 func acceptedBy(entries []metrics.KnownSummary, f metrics.Failure) (note string, isAccepted bool) {
 	for _, offered := range f.Entries {
 		i := slices.IndexFunc(entries, func(k metrics.KnownSummary) bool {
-			lacksFaults := len(k.Faults) == 0 && len(offered.Faults) > 0
+			lacksFaults := len(k.Faults) == 0 && len(offered.Faults) > 0 || k.Request != "" && offered.Request == ""
 			needsOthers := slices.ContainsFunc(k.Faults, func(kind string) bool { return !slices.Contains(offered.Faults, kind) })
 			return k.Signature.Matches(offered.Signature) && k.Overlaps(offered.Scope) && !lacksFaults && !needsOthers
 		})

@@ -33,6 +33,7 @@ const (
 	Loss    Kind = "loss"    // the shape of the lost writes
 	Stall   Kind = "stall"   // acknowledged work was never done
 	Call    Kind = "call"    // a fault has hindered a call on a file
+	Request Kind = "request" // the operation of a failure has caused a request between nodes
 	File    Kind = "file"    // a node's database file is damaged
 	Problem Kind = "problem" // the harness or the host had a problem, or a checker found one that has no time
 )

@@ -3,6 +3,7 @@ package timeline
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
@@ -24,9 +25,21 @@ func audits(h *history.History, f metrics.Finding) (events []Event) {
 		if held != nil {
 			events = append(events, event(held, " holds", "the last time that it held"))
 		}
-		events = append(events, event(broken, " is broken", cmp.Or(v.Condition, "success")+" is required"))
+		detail := " is broken"
+		if named := broken.Offenders; named != nil {
+			detail += " by " + strings.Join(named.Keys[:min(len(named.Keys), storyOperations)], ", ")
+		}
+		events = append(events, event(broken, detail, cmp.Or(v.Condition, "success")+" is required"))
 	}
 	return slices.Concat(events, failedRuns(h, f), wrongResponse(h, f))
+}
+
+// hasOffenders reports whether a finding names the operations that break the condition of an invariant.
+func hasOffenders(h *history.History, f metrics.Finding) bool {
+	return slices.ContainsFunc(h.Invariants, func(v history.Invariant) bool {
+		broken, _ := v.Violation()
+		return v.Name == f.Checker && broken != nil && broken.Offenders != nil
+	})
 }
 
 // wrongResponse returns the response that has broken the condition always, if a finding is about that.

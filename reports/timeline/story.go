@@ -59,7 +59,8 @@ func (t *Timeline) addStory(h *history.History, passed *PassedKinds) {
 	t.prioritizeDiskFaults(h, focus)
 	t.prioritizeCalls(focus)
 	t.markNeedless()
-	t.Events = slices.Concat(t.Events, lossEvents(t.Failures), diskEvents(t.Failures[0]), t.outputEvents(h, passed, focus), t.namedEvents(h))
+	t.Events = slices.Concat(t.Events, lossEvents(t.Failures), diskEvents(t.Failures[0]), requestEvents(t.Failures[0]),
+		t.outputEvents(h, passed, focus), t.namedEvents(h))
 	slices.SortStableFunc(t.Events, func(a, b Event) int { return cmp.Compare(a.At, b.At) })
 }
 
@@ -95,6 +96,10 @@ func prioritize(events []Event, most int) []Event {
 func (t *Timeline) prioritizeFaults(focus time.Duration) {
 	isNeeded := func(e Event) bool { return isPartOf(t.Failures[0].Cause, e) }
 	skipsOthers := t.Failures[0].Cause.Shown && slices.ContainsFunc(t.Events, isNeeded)
+	if hasHit := func(e Event) bool { return hitsRequestOf(t.Failures[0], e) }; slices.ContainsFunc(t.Events, hasHit) {
+		isNeeded = hasHit
+		skipsOthers = true
+	}
 	found := 0
 	for i, e := range slices.Backward(t.Events) {
 		if e.Kind != Fault && e.Kind != Kill || time.Duration(e.At) > focus || e.Note != "" && e.Words == "" || found == storyFaults {

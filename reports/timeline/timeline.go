@@ -106,6 +106,7 @@ func FromFindings(info history.CycleInfo, h *history.History, findings []metrics
 		t.keepFailure(r.Diagnoses[0].Signature)
 	}
 	t.leadWithKey()
+	t.followInterruption()
 	var seenMS float64
 	if len(t.Failures) > 0 {
 		seenMS = t.Failures[0].SeenMS
@@ -200,6 +201,9 @@ func (t *Timeline) explainKey(h *history.History, all checkers, f *metrics.Findi
 		}
 	}
 	t.Events = slices.Concat(faults(h), processes(h), k.operations(), readings(k.Observations, k.values, m))
+	if f != nil && hasOffenders(h, *f) {
+		t.Events = append(t.Events, audits(h, *f)...)
+	}
 	t.finish(h, f, m)
 }
 

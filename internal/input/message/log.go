@@ -11,6 +11,8 @@ type Crash struct {
 	Message string
 	Frame   string // the innermost function of the program itself; for Rust without a backtrace, its file
 	Former  string // the frame that releases took for the message, if they did
+
+	FormerFrame string // the function of a library that releases took for Frame, if they did
 }
 
 var (
@@ -41,10 +43,15 @@ func At(lines []string, i int) Crash {
 		text += ": " + what
 	}
 	text = recovered().ReplaceAllString(javaThread().ReplaceAllString(text, ""), "")
-	if frame := frameBefore(lines[:i]); frame != "" {
-		return Crash{Message: text, Frame: frame}
+	frames := stackBefore(lines[:i])
+	if frames.released() == "" {
+		frames = stackAfter(lines[i+1:])
 	}
-	return Crash{Message: text, Frame: frameAfter(lines[i+1:])}
+	crash := Crash{Message: text, Frame: frames.own()}
+	if released := frames.released(); released != crash.Frame {
+		crash.FormerFrame = released
+	}
+	return crash
 }
 
 var (

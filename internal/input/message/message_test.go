@@ -82,6 +82,26 @@ func TestTallyFindsTheCommonestMessage(t *testing.T) {
 	}
 }
 
+func TestFrameIsNotThatOfALibrary(t *testing.T) {
+	const knex = "Error: reset\n    at TCP.onRead (node:internal/stream:2:1)\n    at Object.query (/a/node_modules/knex/k.js:1:2)\n"
+	const python = "Traceback (most recent call last):\n  File \"/v/site-packages/shop/a.py\", line 1, in pay\n    x\n"
+	const goPanic = "panic: bad page\n\ngoroutine 7 [running]:\ngo.etcd.io/bbolt.(*Tx).page(0x1)\n\t/m/go.etcd.io/bbolt@v1.3.5/tx.go:4 +0x1\n"
+	for _, c := range []struct{ log, frame, former string }{
+		{knex + "    at async writeAudit (/a/app.js:3:4)", "writeAudit", "TCP.onRead"},
+		{knex + "    at Store.insert (/a/node_modules/flags/s.js:3:4)\n    at Layer.handle (/a/node_modules/express/l.js:1:1)", "Store.insert", "TCP.onRead"},
+		{knex + "    at Layer.handle (/a/node_modules/express/l.js:1:1)", "", "TCP.onRead"},
+		{"Error: reset\n    at query (/a/node_modules/rare/i.js:1:2)\n    at retry (/a/node_modules/rare/i.js:9:2)", "", "query"},
+		{python + "  File \"/v/site-packages/psycopg/c.py\", line 2, in execute\n    y\nOSError: reset", "pay", "execute"},
+		{"java.sql.SQLException: error\n\tat org.postgresql.Pg.run(Pg.java:1)\n\tat shop.Pay.run(Pay.java:2)", "shop.Pay.run", "org.postgresql.Pg.run"},
+		{goPanic + "shop/store.Load(0x2)\n\t/src/store/load.go:9 +0x2", "store.Load", "bbolt.Tx.page"},
+		{goPanic + "net/http.serve(0x2)\n\t/go/src/net/http/s.go:9 +0x2\nmain.main()\n\t/src/main.go:1 +0x2", "bbolt.Tx.page", ""},
+	} {
+		if got := message.Last(strings.Split(c.log, "\n")); got.Frame != c.frame || got.FormerFrame != c.former {
+			t.Errorf("got %+v, want %q in place of %q for\n%s", got, c.frame, c.former, c.log)
+		}
+	}
+}
+
 func TestStackOfAnErrorIsNotItsMessage(t *testing.T) {
 	log := "cannot open: bad checksum\nexample.org/db/wal.(*Log).Open\n\twal/log.go:8\n" +
 		"main.main\n\tmain.go:2\nruntime.main\n\truntime/proc.go:258\nruntime.goexit\n\truntime/asm_amd64.s:1771"

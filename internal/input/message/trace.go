@@ -48,8 +48,8 @@ func (t *Trace) Add(line string) bool {
 // FrameOfPrevious returns the first own function for the message before the stack, or "". It skips a handler that has caught a panic.
 func (t *Trace) FrameOfPrevious() string {
 	caught := slices.IndexFunc(t.lines, func(line string) bool { return strings.HasPrefix(line, "panic(") })
-	return frameAfter(t.lines[caught+1:])
+	return stackAfter(t.lines[caught+1:]).own()
 }
 
 // FrameOfNext returns that for the message after it, where Python prints its exception.
-func (t *Trace) FrameOfNext() string { return frameBefore(t.lines) }
+func (t *Trace) FrameOfNext() string { return stackBefore(t.lines).own() }

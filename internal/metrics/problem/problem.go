@@ -13,11 +13,14 @@ import (
 
 // Problem is a group of failures that one fix is likely to end.
 type Problem struct {
-	Title    string                 // may have control characters
+	Title    string                 // may have control characters; it lacks the Interruption
 	Faults   []string               // as in metrics.Attribution.Names
 	IsShown  bool                   // as in metrics.Attribution
 	Failures []metrics.Failure      // the first is the example
 	Entries  []metrics.KnownFailure // that accept it
+
+	Interruption *metrics.Interruption // of the example; may be nil
+	Role         string                // as in metrics.Scope
 }
 
 // List returns the problems that fail a campaign, with the mildest fault first.
@@ -32,7 +35,7 @@ func List(s metrics.Summary) []Problem {
 		}
 	}
 	slices.SortStableFunc(groups, func(a, b []metrics.Failure) int { return compareCauses(a[0].Cause, b[0].Cause) })
-	groups = merge(groups, isRepeatedBy)
+	groups = joinLinks(merge(groups, isRepeatedBy))
 	groups = merge(groups, areBrokenTogether)
 	groups = merge(groups, shareHint)
 	var problems []Problem
@@ -43,6 +46,7 @@ func List(s metrics.Summary) []Problem {
 		}
 		problems = append(problems, Problem{
 			Title: titleOf(group), Faults: cause.Names, IsShown: cause.Shown, Failures: group, Entries: entriesOf(group),
+			Interruption: group[0].Interruption, Role: group[0].Role,
 		})
 	}
 	return problems
@@ -67,6 +71,10 @@ func Smallest(f metrics.Failure) metrics.Failure {
 func (p Problem) DescribeFaults() string {
 	const most = 3
 	switch {
+	case p.Interruption != nil:
+		return ""
+	case p.IsShown && p.Role != "":
+		return "after " + strings.Join(p.Faults, " + ") + " of " + p.Role
 	case len(p.Faults) == 0 && p.IsShown:
 		return "without any fault"
 	case len(p.Faults) == 0:
@@ -103,6 +111,10 @@ func isRepeatedBy(mild, harsh metrics.Failure) bool {
 		return false
 	}
 	switch {
+	case mild.Request != "" || harsh.Request != "":
+		return mild.Request == harsh.Request
+	case !mild.Overlaps(metrics.Scope{Role: harsh.Role}):
+		return false
 	case mild.Operation != harsh.Operation:
 		return slices.Equal(mild.Cause.Faults, harsh.Cause.Faults) || !harsh.Cause.Shown || !mild.Cause.Shown
 	case mild.Writes != "" && harsh.Writes != "" && mild.Writes != harsh.Writes:
@@ -115,6 +127,20 @@ func isRepeatedBy(mild, harsh metrics.Failure) bool {
 	return !harsh.Cause.Shown || mild.Cause.Harshness > int(harshness.Running)
 }
 
+// joinLinks joins the outages or crashes with one signature, if they happen at so many requests that their link is to blame.
+func joinLinks(groups [][]metrics.Failure) [][]metrics.Failure {
+	var ofLinks []metrics.KnownFailure
+	for _, group := range groups {
+		ofLinks = append(ofLinks, entriesOf(group)...)
+	}
+	return merge(groups, func(a, b metrics.Failure) bool {
+		return a.Request != "" && b.Request != "" && slices.ContainsFunc(ofLinks, func(k metrics.KnownFailure) bool {
+			accepts := func(f metrics.Failure) bool { return k.Signature == f.Signature && k.Overlaps(f.Scope) }
+			return k.Request != "" && accepts(a) && accepts(b)
+		})
+	})
+}
+
 func happensAtKill(f metrics.Failure) bool {
 	kill := []string{harshness.Kill.Ending()}
 	return slices.ContainsFunc(f.Entries, func(k metrics.KnownFailure) bool { return slices.Equal(k.Faults, kill) })
@@ -123,12 +149,15 @@ func happensAtKill(f metrics.Failure) bool {
 func areBrokenTogether(a, b metrics.Failure) bool {
 	isOfOneKind := isInvariant(a) && isInvariant(b) || a.Operation != "" && b.Operation != ""
 	shareCycle := slices.Contains(a.Alongside, b.Signature) || slices.Contains(b.Alongside, a.Signature)
-	return isOfOneKind && shareCycle && slices.Equal(a.Cause.Faults, b.Cause.Faults)
+	if a.Request != "" || b.Request != "" {
+		return isOfOneKind && shareCycle && a.Request == b.Request
+	}
+	return isOfOneKind && shareCycle && slices.Equal(a.Cause.Faults, b.Cause.Faults) && a.Overlaps(metrics.Scope{Role: b.Role})
 }
 
 // shareHint reports whether one statement would explain two failures, such as the refusals after a failed write and after a failed sync.
 func shareHint(a, b metrics.Failure) bool {
-	return a.Hint != "" && a.Hint == b.Hint && a.Checker == b.Checker
+	return a.Hint != "" && a.Hint == b.Hint && a.Checker == b.Checker && a.Request == b.Request
 }
 
 func isInvariant(f metrics.Failure) bool {
@@ -150,14 +179,25 @@ func titleOf(group []metrics.Failure) string {
 	if slices.Contains(operations, metrics.AllOperations) {
 		operations = nil
 	}
-	title := cmp.Or(first.Title, first.Checker+" failed")
-	if len(invariants) > 1 {
+	title := cmp.Or(plainTitle(first), first.Checker+" failed")
+	switch {
+	case len(invariants) < 2:
+	case first.Interruption != nil && first.Interruption.Operation != "":
+		title = first.Interruption.Operation + " breaks " + strings.Join(invariants, ", ")
+	default:
 		title = "The invariants " + strings.Join(invariants, ", ") + " are broken"
 	}
 	if i := slices.IndexFunc(group, func(f metrics.Failure) bool { return f.Stall != nil && len(f.Stall.Roles) > 0 }); i >= 0 {
-		title = group[i].Title
+		title = plainTitle(group[i])
 	}
 	return metrics.Scope{Writes: first.Writes, Operation: strings.Join(operations, ", ")}.Heading(title)
+}
+
+func plainTitle(f metrics.Failure) string {
+	if f.Interruption == nil {
+		return f.Title
+	}
+	return strings.TrimSuffix(f.Title, " "+f.Interruption.String())
 }
 
 func entriesOf(group []metrics.Failure) (entries []metrics.KnownFailure) {

@@ -29,6 +29,7 @@ func (b *backlog) add(o *occurrence) bool {
 	for _, other := range b.all {
 		switch {
 		case !other.symptom.Signature.Matches(o.symptom.Signature) || !other.symptom.Overlaps(o.symptom.Scope):
+		case (other.symptom.Request == "") != (o.symptom.Request == ""):
 		case other.record.FaultSpec == o.record.FaultSpec:
 			return false
 		case len(o.entries)+len(other.entries) > 0: // the verdict depends on each of these
@@ -50,6 +51,11 @@ func (b *backlog) add(o *occurrence) bool {
 	return true
 }
 
+// isNarrowed reports whether other cycles have traced it to a request.
+func (o *occurrence) isNarrowed() bool {
+	return o.symptom.Interruption != nil && len(o.symptom.Interruption.Steps) == 0
+}
+
 func (o *occurrence) complexity() []int {
 	cause := o.symptom.Cause
 	return []int{cause.Harshness, len(cause.Faults), len(o.record.FaultWindows), len(o.record.PrecededBy)}
@@ -61,7 +67,7 @@ func (b *backlog) repeatsMilder(o *occurrence) bool {
 	s := o.symptom
 	return len(o.entries) == 0 && !s.Cause.Shown && slices.ContainsFunc(b.all, func(other *occurrence) bool {
 		milder := other.symptom
-		isAlike := milder.Signature == s.Signature && milder.Writes == s.Writes && milder.Disk != s.Disk
+		isAlike := milder.Signature == s.Signature && milder.Writes == s.Writes && milder.Disk != s.Disk && milder.Request == s.Request
 		isMissing := func(kind string) bool { return !slices.Contains(s.Cause.Faults, kind) }
 		return isAlike && milder.Cause.Shown && milder.Cause.Harshness < s.Cause.Harshness && !slices.ContainsFunc(milder.Cause.Faults, isMissing)
 	})

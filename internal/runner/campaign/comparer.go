@@ -86,8 +86,11 @@ func (c *comparer) scope() metrics.Scope {
 	return scope
 }
 
+// find lets a crash or an outage turn out to be that of another request, because it may show a round late.
 func (c *comparer) find(r metrics.Record) (metrics.Symptom, bool) {
-	return repeat.Find(r, c.symptom.Signature, c.scope())
+	s, isFound := repeat.Find(r, c.symptom.Signature, c.scope())
+	mayMove := c.symptom.Message != "" && !c.symptom.Cause.Shown
+	return s, isFound && (mayMove || s.Overlaps(metrics.Scope{Request: c.symptom.Request}))
 }
 
 // firstFailure returns zero values if the case has not failed.

@@ -22,6 +22,8 @@ type diagnoser struct {
 	record    metrics.Record
 	diagnosis metrics.Diagnosis
 	suspected reproducer.Case // the fewest of the cycle's own faults that have failed so far
+
+	isNarrowed bool // suspected is a fault at a request, which a trial has put in their place
 }
 
 func newDiagnoser(c *comparer, record metrics.Record) *diagnoser {
@@ -46,8 +48,9 @@ func (d *diagnoser) testKnown(entries []metrics.KnownFailure, hasAppeared func(m
 	whole.Before = nil
 	restarting := minimize.WithoutPowerCuts(whole, d.options().Kinds)
 	isNamed := func(c reproducer.Case, position int) bool {
-		kinds := d.kindsOf(c.Faults()[position].String())
-		return slices.ContainsFunc(entries, func(k metrics.KnownFailure) bool { return sharesOne(k.Faults, kinds) })
+		f := c.Faults()[position]
+		kinds := d.kindsOf(f.String())
+		return slices.ContainsFunc(entries, func(k metrics.KnownFailure) bool { return sharesOne(k.Faults, kinds) && d.mayHit(f, k.Role) })
 	}
 	others := restarting.Replacing(func(position int, f fault.Fault) fault.Fault {
 		if isNamed(whole, position) {
@@ -76,6 +79,14 @@ func (d *diagnoser) testKnown(entries []metrics.KnownFailure, hasAppeared func(m
 	}
 }
 
+// mayHit reports whether a fault aims at a role, or at its group. Each does if the name is empty.
+func (d *diagnoser) mayHit(f fault.Fault, name string) bool {
+	return name == "" || slices.ContainsFunc(f.Aim(d.suspected.Nodes, 0).Among, func(node int) bool {
+		role := d.record.Roles.Of(node)
+		return role.Name == name || role.Group == name
+	})
+}
+
 // kindsOf returns the kinds by which an entry can name a fault. The failed cycle shows how one such as crash_loop ends its nodes.
 func (d *diagnoser) kindsOf(text string) []string {
 	kinds := metrics.KindsIn(text)
@@ -99,7 +110,7 @@ const killsForRace = 9
 func (d *diagnoser) findCause(isThorough bool) error {
 	isShown := true
 	own := d.symptom
-	isOwnCycle := len(d.suspected.Faults()) <= 1 && own.Cause.Shown
+	isOwnCycle := len(d.suspected.Faults()) <= 1 && own.Cause.Shown && !d.isNarrowed
 	options := d.options()
 	if own.Disk == "" && own.Message == "" {
 		options.Cycles = killsForRace
@@ -121,7 +132,7 @@ func (d *diagnoser) findCause(isThorough bool) error {
 	if i := slices.IndexFunc(d.record.Symptoms, func(s metrics.Symptom) bool { return s.Signature == own.Signature }); i >= 0 && isOwnCycle {
 		own.PowerCut = d.record.Symptoms[i].PowerCut // the milder cases decide whether its files are blamed
 	}
-	own.Cause.Schedule = d.suspected.Schedule().Brief()
+	own.Cause.Schedule = d.brief(d.suspected)
 	d.diagnosis.Cases = []metrics.Symptom{own}
 	d.diagnosis.Hint = hintFor(d.record, own)
 	milder, isMildest, _ := minimize.Soften(d.suspected, isThorough, options)
@@ -146,6 +157,10 @@ func (d *diagnoser) tryKillAlone() (killed reproducer.Case, fails bool) {
 	return killed, t.Failed > 0
 }
 
+func (d *diagnoser) brief(c reproducer.Case) string {
+	return c.WithRoles(d.failure.Plan.Service.Roles).Schedule().Brief()
+}
+
 func (d *diagnoser) smallestCause() *metrics.Attribution {
 	return &d.diagnosis.Cases[len(d.diagnosis.Cases)-1].Cause
 }
@@ -159,7 +174,7 @@ func (d *diagnoser) caseOf(c reproducer.Case, isShown bool) metrics.Symptom {
 	}
 	s, _ := d.find(record)
 	s.Cause.Shown = s.Cause.Shown || isShown && len(c.Before) == 0 && len(s.Cause.Faults) > 0
-	s.Cause.Schedule = c.Schedule().Brief()
+	s.Cause.Schedule = d.brief(c)
 	s.Reason = cmp.Or(s.Reason, findingOf(record, s).Reason)
 	return s
 }

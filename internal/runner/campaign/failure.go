@@ -163,7 +163,7 @@ func newFailure(p *Plan, r metrics.Record, s metrics.Symptom) (*Failure, error) 
 }
 
 func countStored(r metrics.Record, s metrics.Symptom) minimize.Trial {
-	if _, isSame := repeat.Find(r, s.Signature, s.Scope); isSame {
+	if found, isSame := repeat.Find(r, s.Signature, s.Scope); isSame && found.Overlaps(metrics.Scope{Request: s.Request}) {
 		return minimize.Trial{Failed: 1, Cycles: 1}
 	}
 	if r.Interrupted {
@@ -200,7 +200,7 @@ func origin(p *Plan, r metrics.Record) string {
 // setBest puts a case and its rate into the file, which it does not write.
 func (f *Failure) setBest(t minimize.Trial) {
 	settings := t.Settings(f.Plan.Settings)
-	texts := t.Texts(settings)
+	texts := t.WithRoles(f.Plan.Service.Roles).Texts(settings)
 	f.Best = t
 	f.File.Settings = describeSettings(f.Plan, settings)
 	f.File.Before = texts[:len(t.Before)]

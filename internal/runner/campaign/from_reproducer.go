@@ -113,7 +113,8 @@ func requestOf(s reproducer.Settings) Request {
 
 // caseOf returns the case of a reproducer for the system of a plan.
 func caseOf(file reproducer.File, p *runner.Plan) (reproducer.Case, error) {
-	return file.Case(p.Registry.Faults, defaultSettings(p.Service, requestOf(file.Settings)))
+	c, err := file.Case(p.Registry.Faults, defaultSettings(p.Service, requestOf(file.Settings)))
+	return withStoredRoles(file, c), err
 }
 
 // locator finds the files of a reproducer on this host.

@@ -20,7 +20,7 @@ func knownFailures(r runner.Registry, service system.Kind, files []string) (all 
 	}
 	for _, entry := range slices.Concat(service.Known, given) {
 		k := metrics.KnownFailure{Signature: metrics.Signature(entry.Signature), Note: entry.Note}
-		k.Scope = metrics.Scope{Disk: entry.Disk, Writes: entry.Writes, Operation: entry.Operation}
+		k.Scope = metrics.Scope{Disk: entry.Disk, Writes: entry.Writes, Operation: entry.Operation, Request: entry.Request, Role: entry.Role}
 		for _, name := range entry.Faults {
 			f, err := fault.Parse(r.FaultsFor(service), name)
 			if err == nil {

@@ -35,6 +35,7 @@ type reducer struct {
 	backlog   backlog
 	diagnoses []metrics.Diagnosis
 	appeared  map[string]bool // the known entries that have accepted a cycle
+	facts     map[metrics.Signature]*requestFacts
 
 	causeBudget, budget time.Duration // the latter is for minimizing
 }
@@ -47,7 +48,7 @@ func addReducer(o *runner.Options, p *Plan, data *dataKeeper) {
 	}
 	r := &reducer{
 		plan: p, handle: o.Handle, data: data, diagnoses: reports.ReadDiagnoses(p.Dir), appeared: map[string]bool{},
-		causeBudget: max(p.For/reducerShare, causeLimit),
+		facts: map[metrics.Signature]*requestFacts{}, causeBudget: max(p.For/reducerShare, causeLimit),
 	}
 	o.Reduce = r.job
 	o.Diagnoses = func() []metrics.Diagnosis { return r.diagnoses }
@@ -69,14 +70,12 @@ func (r *reducer) job(record metrics.Record, deadline time.Time) runner.Job {
 	for _, k := range record.Known {
 		r.appeared[fmt.Sprint(k)] = true
 	}
+	untraced := slices.DeleteFunc(record.Failures(), func(s metrics.Symptom) bool { return !r.needsNarrowing(record, s) })
 	var own []*occurrence
-	for _, s := range record.Failures() {
-		o := &occurrence{record: record, symptom: s, entries: metrics.SuspectedKnown(r.plan.Known, record, s)}
-		if r.needsTrials(o) && r.backlog.add(o) {
-			own = append(own, o)
-		}
+	if len(untraced) == 0 {
+		own = r.addToBacklog(record)
 	}
-	if len(own) == 0 {
+	if len(own)+len(untraced) == 0 {
 		return nil
 	}
 	if deadline.IsZero() {
@@ -84,8 +83,30 @@ func (r *reducer) job(record metrics.Record, deadline time.Time) runner.Job {
 	}
 	return func(run func(*runner.Trial), stop <-chan struct{}) {
 		j := &reduction{reducer: r, run: run, stop: stop, deadline: deadline, cycles: trialCycles{}}
+		for _, s := range untraced {
+			j.notifyOf(record, j.narrow(record, s))
+		}
+		if len(untraced) > 0 {
+			own = r.addToBacklog(record.WithDiagnoses(r.narrowings()))
+		}
 		j.reduce(own)
 	}
+}
+
+// addToBacklog returns the failures of a cycle that need a job.
+func (r *reducer) addToBacklog(record metrics.Record) (own []*occurrence) {
+	ofFaults := slices.DeleteFunc(slices.Clone(r.plan.Known), func(k metrics.KnownFailure) bool { return k.Request != "" })
+	for _, s := range record.Failures() {
+		o := &occurrence{record: record, symptom: s, entries: metrics.SuspectedKnown(ofFaults, record, s)}
+		if r.needsTrials(o) && r.backlog.add(o) {
+			own = append(own, o)
+		}
+	}
+	return own
+}
+
+func (r *reducer) narrowings() []metrics.Diagnosis {
+	return slices.DeleteFunc(slices.Clone(r.diagnoses), func(d metrics.Diagnosis) bool { return d.Narrowing == nil })
 }
 
 // needsTrials is false for a single fault that the user has named, unless the result would blame a missing sync for it.
@@ -99,6 +120,9 @@ func (r *reducer) needsTrials(o *occurrence) bool {
 		return false
 	case len(o.entries) > 0:
 		return true
+	case o.isNarrowed(): // unless a trial has found its request, a cycle of the campaign shows it better
+		_, isOfTrial := r.factsOf(s.Signature).cases[s.Interruption.Request]
+		return isOfTrial
 	}
 	hasUnsynced := slices.ContainsFunc(o.record.Symptoms, func(s metrics.Symptom) bool { return s.PowerCut != nil })
 	blamesSync := hasUnsynced || s.Disk == metrics.PowerCutDisk
@@ -126,7 +150,7 @@ func (j *reduction) reduce(all []*occurrence) {
 		j.data.pin(o.record)
 		d, err := j.diagnose(o)
 		j.notifyOf(o.record, err)
-		if err == nil && d.diagnosis.Known == nil && j.plan.Search != nil {
+		if err == nil && d.diagnosis.Known == nil && (j.plan.Search != nil || d.isNarrowed) {
 			diagnosed = append(diagnosed, d)
 		}
 	}
@@ -155,6 +179,12 @@ func (j *reduction) diagnose(o *occurrence) (*diagnoser, error) {
 	d.Parallel = clearingCycles // a trial mostly waits
 	if len(o.entries) > 0 {
 		d.testKnown(o.entries, func(k metrics.KnownFailure) bool { return j.appeared[fmt.Sprint(k)] })
+	}
+	if o.isNarrowed() {
+		if found, isOfTrial := j.factsOf(o.symptom.Signature).cases[o.symptom.Interruption.Request]; isOfTrial {
+			d.suspected = found
+			d.isNarrowed = true
+		}
 	}
 	began := time.Now()
 	limit := min(j.causeBudget, causeLimit, time.Until(j.deadline))
@@ -191,7 +221,10 @@ func (j *reduction) store(d *diagnoser) error {
 // minimize goes on from the case of a diagnosis. A part of the budget stays for later failures.
 func (j *reduction) minimize(d *diagnoser) error {
 	record := d.record.WithDiagnoses(j.diagnoses)
-	s, _ := d.find(record)
+	s, isFound := d.find(record)
+	if !isFound || metrics.IsKnown(record, s) { // its trials have traced it to another request
+		return nil
+	}
 	f, err := newFailure(j.plan, record, s)
 	if err != nil {
 		return err

@@ -92,6 +92,7 @@ func regressionTask(ctx context.Context, file reproducer.File, p *Plan) (repeat.
 	if err != nil {
 		return cannotRun(file, err), nil
 	}
+	addReadings(&task, file, c, p, 1)
 	return task, nil
 }
 

@@ -56,6 +56,7 @@ func ReplayCampaign(base runner.Registry, stored *Plan, s Selection, user Reques
 	if len(changes) > 0 {
 		p.replayed.program += "; changed since the failure: " + strings.Join(changes[:min(len(changes), metrics.MaxKeys)], ", ")
 	}
+	f.Best.Case = f.Best.WithRoles(stored.Service.Roles)
 	if f.Best.Quorum == stored.Quorum && f.Best.Nodes == stored.Nodes { // another description may have other numbers
 		f.Best.Quorum = p.Quorum
 		f.Best.Nodes = p.Nodes
@@ -130,7 +131,8 @@ func (f *Failure) repeatIn(p *Plan, user Request) error {
 	task.MinPasses = repeat.MinReplayPasses
 	task.MaxTries = user.Cycles
 	if p.Place.IsDisposable() {
-		task.Variations = variationsOf(f, task, p)
+		task.Variations = variationsOf(f.File, f.Best.Variations(p.Registry.Faults), task, p.Plan)
+		addReadings(&task, f.File, f.Best.Case, p, task.Needed())
 	} else {
 		task.MaxTries = max(user.Cycles, 1)
 	}
@@ -158,20 +160,11 @@ func (f *Failure) repeatIn(p *Plan, user Request) error {
 	return nil
 }
 
-// variationsOf returns those variations of a failure that suit a plan, and differ from the cycles of its task.
-func variationsOf(f *Failure, own repeat.Task, p *Plan) (all []repeat.Variation) {
-	for _, v := range f.Best.Variations() {
-		varied, err := taskOf(f.File, v.Case, p.Plan)
-		if err == nil && varied.Schedule != own.Schedule {
-			all = append(all, repeat.Variation{Name: v.Name, Schedule: varied.Schedule, Tries: v.Tries})
-		}
-	}
-	return all
-}
-
 // otherKnown returns the known failures without this one.
 func (f *Failure) otherKnown(known []metrics.KnownFailure) []metrics.KnownFailure {
-	return slices.DeleteFunc(slices.Clone(known), func(k metrics.KnownFailure) bool { return k.Signature.Matches(f.File.Signature) })
+	return slices.DeleteFunc(slices.Clone(known), func(k metrics.KnownFailure) bool {
+		return k.Signature.Matches(f.File.Signature) && k.Overlaps(metrics.Scope{Request: f.File.Request})
+	})
 }
 
 func describeProgram(p *Plan) string {

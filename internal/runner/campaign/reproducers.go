@@ -18,7 +18,7 @@ import (
 const knownPrefix = "known-"
 
 func reproducerPath(dir string, r metrics.Record, s metrics.Symptom) string {
-	name := reproducer.Name(metrics.Signature(s.Heading(string(s.Signature))))
+	name := reproducer.Name(s.Signature, s.Scope)
 	if metrics.IsKnown(r, s) {
 		name = knownPrefix + name
 	}

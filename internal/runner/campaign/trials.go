@@ -55,7 +55,7 @@ func newTrialRunner(f *Failure, o MinimizeOptions) *trialRunner {
 		totals: map[string]minimize.Trial{}, failed: map[string]evidence{},
 	}
 	// A search may begin to minimize two failures at the same time.
-	hash := strings.TrimSuffix(reproducer.Name(metrics.Signature(f.File.Scope().Heading(string(f.File.Signature)))), reproducer.Extension)
+	hash := strings.TrimSuffix(reproducer.Name(f.File.Signature, f.File.Scope()), reproducer.Extension)
 	r.system.ID = r.began.UTC().Format(folderTime) + "-" + hash[strings.LastIndex(hash, "-")+1:]
 	r.system.Dir = filepath.Join(f.Plan.Dir, minimizedFolder, r.system.ID)
 	if !f.isNew {
@@ -175,7 +175,7 @@ func (r *trialRunner) run(plan *runner.Plan, c reproducer.Case, l minimize.Limit
 func (f *Failure) isWanted(r metrics.Record, s metrics.Symptom) bool {
 	isMilder := s.Disk == metrics.IntactDisk || f.File.Disk == metrics.FaultyDisk
 	keepsDisk := f.File.Disk == "" || s.Disk == "" || s.Disk == f.File.Disk || isMilder && !slices.Contains(f.otherDisks, s.Disk)
-	return keepsDisk && !metrics.IsKnown(r, s) && hasCheck(s, f.check)
+	return keepsDisk && s.Overlaps(metrics.Scope{Request: f.File.Request}) && !metrics.IsKnown(r, s) && hasCheck(s, f.check)
 }
 
 // perTry returns how long a try of the trial took on average.

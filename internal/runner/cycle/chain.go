@@ -39,8 +39,8 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 	}
 	bursts, stop := clients.StartBursts(ctx, part, c.plan.schedule.Burst)
 	defer stop()
-	var earlierWindows int
-	c.rec.withHistory(func(h *history.History) { earlierWindows = len(h.FaultWindows) })
+	earlierWindows := c.countWindows()
+	soloWindows := earlierWindows         // before the last round
 	if from.isRushed && c.hasNodeDown() { // its restart has failed
 		return progress{next: from.next}, nil
 	}
@@ -70,7 +70,7 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 		if at.isRushed && !isServing { // another restart could end the outage before the liveness check has proven it
 			return c.afterOutage(at), nil
 		}
-		followsSolo := at.isRushed && c.plan.isHurried && c.solo.last != ""
+		followsSolo := at.isRushed && c.solo.last != ""
 		if followsSolo && !c.isUndamaged(ctx, bursts) {
 			// The service has just served. Further operations would get no time for their work, and so count as lost too.
 			return progress{next: len(c.plan.schedule.Rounds), isRushed: c.audit.hasViolation()}, nil
@@ -78,6 +78,10 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 		if followsSolo && c.mustSettle(earlierWindows) {
 			return c.afterOutage(at), nil
 		}
+		if followsSolo {
+			c.clear(soloWindows)
+		}
+		soloWindows = c.countWindows()
 		err := c.faults.runRound(ctx, at.next, roundLoad{part: part, probes: probes, bursts: bursts})
 		c.solo.add(c.plan.schedule.Rounds[at.next], c.lastFaultHadEffect())
 		at = progress{next: at.next + 1, isRushed: c.plan.isRushed(at.next) && !c.mustSettle(earlierWindows)}
@@ -97,6 +101,11 @@ func (c *chain) nextWorthwhile(round int, began time.Time) int {
 		round++
 	}
 	return round
+}
+
+func (c *chain) countWindows() (n int) {
+	c.rec.withHistory(func(h *history.History) { n = len(h.FaultWindows) })
+	return n
 }
 
 func (c *chain) lastFaultHadEffect() (had bool) {

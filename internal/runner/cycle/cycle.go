@@ -24,6 +24,7 @@ type cycle struct {
 	usage     *usageSampler
 	inspector *inspector
 	profile   *profileRecorder
+	requests  *requestLog
 	load      *loadDriver
 	observer  *observer
 	warmer    *warmer
@@ -56,6 +57,7 @@ func newCycle(p *plan, d *deployment, past *pastCycles) *cycle {
 	c.observer = &observer{plan: p, rec: rec, nodes: nodes, load: c.load}
 	functions := &functionRecorder{rec: rec, nodes: nodes, observer: c.observer}
 	c.profile = &profileRecorder{plan: p, rec: rec, nodes: nodes, functions: functions, profiledState: &d.profiled}
+	c.requests = &requestLog{plan: p, rec: rec, nodes: nodes}
 	c.warmer = &warmer{plan: p, rec: rec, nodes: nodes, load: c.load, observer: c.observer, usage: c.usage, past: past}
 	duty := &dutyTracker{rec: rec, nodes: nodes, active: map[string]fault.Injection{}}
 	c.liveness = &livenessChecker{plan: p, rec: rec, nodes: nodes, load: c.load, observer: c.observer, duty: duty, past: past, isAttached: isAttached}
@@ -131,6 +133,7 @@ func (c *cycle) startNodes(ctx context.Context) error {
 		return err
 	}
 	if c.attached == nil {
+		c.requests.prepare(ctx)
 		c.profile.watchLinks(ctx)
 		return c.launchNodes(ctx)
 	}
@@ -165,6 +168,7 @@ func (c *cycle) resumeNodes(ctx context.Context) {
 
 // prepareLoad learns how the service behaves without a fault.
 func (c *cycle) prepareLoad(ctx context.Context) error {
+	c.requests.begin(ctx)
 	c.audit.begin(ctx)
 	if err := c.warmUp(ctx); err != nil {
 		return err

@@ -32,6 +32,11 @@ type partialAuditor interface {
 	EvaluateSince(ctx context.Context, n cluster.NodeConfig, invariant string, since time.Time) history.Evaluation
 }
 
+// blamingAuditor is an Auditor that can also find Evaluation.Offenders, which takes time.
+type blamingAuditor interface {
+	EvaluateWithOffenders(ctx context.Context, n cluster.NodeConfig, invariant string) history.Evaluation
+}
+
 const (
 	auditInterval    = 100 * time.Millisecond
 	maxAuditPause    = 2 * time.Second
@@ -203,9 +208,12 @@ func (a *audit) ask(ctx context.Context, name string, node int, since time.Time)
 	}
 	var e history.Evaluation
 	partial, isPartial := a.auditor.(partialAuditor)
+	blaming, canBlame := a.auditor.(blamingAuditor)
 	switch n := a.nodes.node(node); {
 	case !n.Running():
 		e.Error = "the node does not run"
+	case canBlame && since.IsZero() && (isFinal || a.mustHoldAlways(name)):
+		e = blaming.EvaluateWithOffenders(ctx, n.Config(), name)
 	case isPartial:
 		e = partial.EvaluateSince(ctx, n.Config(), name, since)
 	default:
@@ -217,6 +225,10 @@ func (a *audit) ask(ctx context.Context, name string, node int, since time.Time)
 	e.Final = isFinal
 	e.Excused = excused
 	return e
+}
+
+func (a *audit) mustHoldAlways(name string) bool {
+	return slices.ContainsFunc(a.auditor.Invariants(), func(v history.Invariant) bool { return v.Name == name && holdsAlways(v) })
 }
 
 // record keeps the evaluations in the order of their ends.
@@ -248,8 +260,10 @@ func dropResponse(all []history.Evaluation) {
 	if len(series) == 2 {
 		middle := &all[series[0]]
 		middle.Detail = ""
-		if middle.Missing != nil {
-			middle.Missing.Keys = slices.Clone(middle.Missing.Keys[:min(len(middle.Missing.Keys), metrics.MaxKeys)])
+		for _, named := range []*history.Missing{middle.Missing, middle.Offenders} {
+			if named != nil {
+				named.Keys = slices.Clone(named.Keys[:min(len(named.Keys), metrics.MaxKeys)])
+			}
 		}
 	}
 }

@@ -118,7 +118,10 @@ func (s *logScanner) classifyLines(node int, n lab.Node) error {
 			found[crash]++
 			if count := found[crash]; count <= maxCrashLines {
 				if count == 1 {
-					crash.Message, crash.Frame = s.explainLine(n, s.scanned[node]-int64(len(line)))
+					account := s.explainLine(n, s.scanned[node]-int64(len(line)))
+					crash.Message = account.Message
+					crash.Frame = account.Frame
+					crash.FormerFrame = account.FormerFrame
 				}
 				crash.Line = line
 				crash.Until = until.Sub(s.rec.started)
@@ -146,11 +149,10 @@ func (s *logScanner) classifyLines(node int, n lab.Node) error {
 const maxExcerpt = 32 << 10
 
 // explainLine returns the crash that the line at an offset reports.
-func (s *logScanner) explainLine(n lab.Node, offset int64) (text, frame string) {
+func (s *logScanner) explainLine(n lab.Node, offset int64) message.Crash {
 	before := s.excerpt(n, max(0, offset-maxExcerpt), offset)
 	after := s.excerpt(n, offset, offset+maxExcerpt)
-	crash := message.At(slices.Concat(before, after), len(before))
-	return crash.Message, crash.Frame
+	return message.At(slices.Concat(before, after), len(before))
 }
 
 // explainExits adds their last output since an offset to the processes that ended by themselves, or never became ready.
@@ -166,6 +168,7 @@ func (s *logScanner) explainExits(node int, n lab.Node, since int64) {
 		crash := message.Last(output)
 		e.Message, e.Frame = crash.Message, crash.Frame
 		e.FormerMessage = crash.Former
+		e.FormerFrame = crash.FormerFrame
 		if s.plan.place.SharesHost {
 			firstStart := s.excerpt(n, 0, min(begin, maxExcerpt))
 			checkTakenPort(s.nodes.label(node), firstStart, output, s.rec)

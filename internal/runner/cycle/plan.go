@@ -34,6 +34,7 @@ type plan struct {
 	experiment      *Experiment // nil for a cycle of a campaign
 	isGenerated     bool
 	isHurried       bool // a fault that must wait for its moment is left out
+	logsRequests    bool
 	observes        profile.Subject
 	mostClients     int
 	deadline        time.Time

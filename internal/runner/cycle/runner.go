@@ -73,6 +73,9 @@ type Runner struct {
 	Later     []schedule.Schedule
 	// Patient makes generated faults wait for their moment as long as named ones.
 	Patient bool
+	// LogsRequests puts a proxy between different roles even if no fault needs one, so that a failure can be traced to a request.
+	// Applications and generated schedules always get it.
+	LogsRequests bool
 	// Disk is history.ModelDisk or history.DriveDisk if power cuts must use that one, wherever the host has it.
 	Disk string
 	// Observes says which profile of the service the next cycle records.
@@ -252,6 +255,8 @@ func (r *Runner) plan(number, attempt int, precededBy []history.Attempt) *plan {
 		disk:        r.Disk,
 		workload:    r.Workload,
 		checkers:    r.Checkers,
+
+		logsRequests: r.LogsRequests || r.Generated || r.Workload.Family == history.Applications,
 
 		server:         r.Server,
 		program:        r.Program,

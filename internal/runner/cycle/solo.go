@@ -128,8 +128,17 @@ func (c *chain) trySoloAck(ctx context.Context, bursts *clients.Bursts, operatio
 	return isAcked
 }
 
-// isUndamaged reports whether the invariants hold once the client has sent its retries and the workers are done. The search asks that
-// after each operation that ran alone, so its chain ends with the round that has done the damage.
+// clear marks the windows from a position on as harmless.
+func (c *chain) clear(from int) {
+	c.rec.withHistory(func(h *history.History) {
+		for i := from; i < len(h.FaultWindows); i++ {
+			h.FaultWindows[i].Cleared = true
+		}
+	})
+}
+
+// isUndamaged reports whether the invariants hold once the client has sent its retries and the workers are done. A chain asks that
+// after each operation that ran alone, so it ends with the round that has done the damage.
 func (c *chain) isUndamaged(ctx context.Context, bursts *clients.Bursts) bool {
 	if c.plan.workload.Family == history.Applications {
 		clients.Direct{Load: bursts.Load}.SendRetries(ctx)

@@ -41,6 +41,7 @@ func (c *cycle) stopNodes(ctx context.Context) {
 // stopAndJudge is stopCluster for a cycle that gets a result. If that is a failure, it keeps the evidence that only a failure needs.
 // The folder for the data may be empty. The function explainRefusals runs once the lab is free.
 func (c *cycle) stopAndJudge(ctx context.Context, dataDir string, explainRefusals func(context.Context, *cycle)) Result {
+	c.requests.end()
 	c.stopNodes(ctx)
 	checkLab(c.plan.lab, c.rec)
 	h := &c.rec.history
@@ -49,6 +50,7 @@ func (c *cycle) stopAndJudge(ctx context.Context, dataDir string, explainRefusal
 	var dataErr error
 	if judged.verdict == metrics.Fail || len(h.Refusals) > 0 {
 		h.Output = unusualOutput(c.plan, c.rec, c.logs.logState)
+		h.Requests = c.requests.requests()
 		dataErr = c.keepData(dataDir)
 	}
 	c.rec.extendTeardown(c.deployment.cleanup.run(ctx))
@@ -61,6 +63,7 @@ func (c *cycle) stopAndJudge(ctx context.Context, dataDir string, explainRefusal
 	}
 	if judged.verdict != metrics.Fail && len(h.Refusals) > 0 {
 		h.Output = nil
+		h.Requests = nil
 		dataErr = os.RemoveAll(dataDir) // does nothing without a name
 	}
 	result := c.rec.resultOf(judged)

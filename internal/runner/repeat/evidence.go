@@ -10,8 +10,13 @@ import (
 )
 
 // Find returns the failure of a cycle that repeats one with a signature and a scope.
+// It prefers one at the same request, but accepts others, because a change may have renamed that.
 func Find(r metrics.Record, signature metrics.Signature, scope metrics.Scope) (metrics.Symptom, bool) {
-	for _, s := range r.Failures() {
+	failures := r.Failures()
+	sameRequest := slices.DeleteFunc(slices.Clone(failures), func(s metrics.Symptom) bool {
+		return !s.Overlaps(metrics.Scope{Request: scope.Request})
+	})
+	for _, s := range slices.Concat(sameRequest, failures) {
 		hasSignature := slices.ContainsFunc(append([]metrics.Signature{s.Signature, s.Former}, s.Absorbed...), signature.Matches)
 		if hasSignature && includes(s.Scope, scope) {
 			return s, true
@@ -24,6 +29,8 @@ func Find(r metrics.Record, signature metrics.Signature, scope metrics.Scope) (m
 // fault may take old writes along with the newest.
 func includes(seen, wanted metrics.Scope) bool {
 	seen.Disk = ""
+	seen.Role = ""
+	seen.Request = ""
 	if seen.Writes == metrics.OldWrites {
 		seen.Writes = ""
 	}

@@ -27,12 +27,15 @@ type variant struct {
 	needed    int    // passes, or tries of a variation
 	variation string // its name, if it is one
 
+	isOfSubstitutes bool // as in Variation
+	isBrief         bool // it has few tries, so it gives up a request soon
+
 	started, passed, ignored int
 	unseen                   int // of the ignored ones, those in which its request was never sent
 }
 
 func (v *variant) isGivenUp() bool {
-	return v.passed == 0 && v.ignored+(unseenWeight-1)*v.unseen >= v.patience
+	return v.passed == 0 && (v.ignored+(unseenWeight-1)*v.unseen >= v.patience || v.isBrief && v.unseen >= substitutePatience)
 }
 
 // awaitsRunning reports whether the tries that have begun are enough to show that its request is gone.
@@ -91,10 +94,12 @@ func NewTallyOf(task Task, accepts func(metrics.Record, metrics.Symptom) bool) *
 	// A rare failure may be rare because its fault seldom has an effect.
 	cyclesPerFailure := max(1, task.Rate.Cycles/max(1, task.Rate.Failed))
 	own := &variant{schedules: []string{task.Schedule}, patience: minPatience * cyclesPerFailure, needed: task.Needed()}
+	own.isBrief = task.MinPasses == 0 && !task.IsMeasurement
 	t := &Tally{task: task, variants: []*variant{own}}
 	t.find = func(r metrics.Record) (metrics.Symptom, bool) {
 		s, isFound := Find(r, task.Signature, task.Scope)
-		return s, isFound && accepts(r, s)
+		isOtherKnownOne := !s.Overlaps(metrics.Scope{Request: task.Scope.Request}) && metrics.IsKnown(r, s)
+		return s, isFound && !isOtherKnownOne && accepts(r, s)
 	}
 	for _, group := range task.Substitutes {
 		t.variants = append(t.variants, &variant{
@@ -104,6 +109,7 @@ func NewTallyOf(task Task, accepts func(metrics.Record, metrics.Symptom) bool) *
 	for _, v := range task.Variations {
 		t.variations = append(t.variations, &variant{
 			schedules: []string{v.Schedule}, patience: substitutePatience, needed: v.Tries, variation: v.Name,
+			isOfSubstitutes: v.IsOfSubstitutes,
 		})
 	}
 	return t
@@ -136,8 +142,12 @@ func (t *Tally) live() []*variant {
 // open returns the variants that need more passes.
 func (t *Tally) open() []*variant {
 	open := slices.Clone(t.live())
-	if t.variants[0].passed >= t.task.MinPasses {
-		open = append(open, t.variations...)
+	isReplaced := t.variants[0].isGivenUp()
+	hasPasses := len(open) > 0 && !slices.ContainsFunc(open, func(v *variant) bool { return v.passed < t.task.MinPasses })
+	for _, v := range t.variations {
+		if hasPasses && v.isOfSubstitutes == isReplaced {
+			open = append(open, v)
+		}
 	}
 	return slices.DeleteFunc(open, (*variant).isDone)
 }
@@ -293,10 +303,21 @@ func (t *Tally) Result(hasEndedEarly bool) metrics.Repetition {
 	return r
 }
 
-// awaitsSubstitutes reports whether a replay has ended before it could replace a request that is gone. A regression test has only a
-// few cycles by design, and stays stale.
+// awaitsSubstitutes reports whether the request of the schedule seems to be gone, and other ones may take its place.
 func (t *Tally) awaitsSubstitutes() bool {
-	return t.task.MinPasses > 0 && t.variants[0].unseen > 0 && len(t.variants) > 1 && len(t.open()) > 0
+	return t.variants[0].unseen > 0 && t.variants[0].passed == 0 && len(t.variants) > 1 && len(t.open()) > 0
+}
+
+// OwesTry reports whether a regression test must go on beyond its share of the campaign, because it has tested nothing yet. Its request
+// may be gone, or one of its variations has not run.
+func (t *Tally) OwesTry() bool {
+	return slices.ContainsFunc(t.open(), func(v *variant) bool {
+		tries := max(v.started, v.passed+v.ignored)
+		if v == t.variants[0] {
+			return t.awaitsSubstitutes() && tries < substitutePatience
+		}
+		return tries < len(v.schedules) && (v.variation != "" || t.awaitsSubstitutes())
+	})
 }
 
 func (t *Tally) judge(r metrics.Repetition, hasEndedEarly bool) (metrics.Recurrence, string) {

@@ -54,6 +54,8 @@ type Variation struct {
 	Name     string `json:"name"` // such as "under more load"
 	Schedule string `json:"schedule"`
 	Tries    int    `json:"tries"`
+	// IsOfSubstitutes means that it runs after the substitutes, if those have taken the place of the schedule.
+	IsOfSubstitutes bool `json:"of_substitutes,omitempty"`
 }
 
 // Rate says how often a schedule has failed.

@@ -22,6 +22,8 @@ type File struct {
 	Disk      string            `yaml:"disk,omitempty"`
 	Writes    string            `yaml:"writes,omitempty"`
 	Operation string            `yaml:"operation,omitempty"`
+	Request   string            `yaml:"request,omitempty"`
+	Role      string            `yaml:"role,omitempty"`
 	Checker   string            `yaml:"checker,omitempty"`
 	FoundIn   string            `yaml:"found_in,omitempty"`
 	Needs     []string          `yaml:"needs,omitempty"`
@@ -88,7 +90,7 @@ type Settings struct {
 
 // Scope narrows the signature. Files of earlier releases have none.
 func (f File) Scope() metrics.Scope {
-	return metrics.Scope{Disk: f.Disk, Writes: f.Writes, Operation: f.Operation}
+	return metrics.Scope{Disk: f.Disk, Writes: f.Writes, Operation: f.Operation, Request: f.Request, Role: f.Role}
 }
 
 // WithScope returns the file with another scope.
@@ -96,6 +98,8 @@ func (f File) WithScope(s metrics.Scope) File {
 	f.Disk = s.Disk
 	f.Writes = s.Writes
 	f.Operation = s.Operation
+	f.Request = s.Request
+	f.Role = s.Role
 	return f
 }
 
@@ -107,16 +111,17 @@ const Extension = ".yaml"
 
 var word = regexp.MustCompile(`[a-z0-9]+`)
 
-// Name returns the name of the file for a signature: its first words, and a hash that tells similar ones apart.
-func Name(signature metrics.Signature) string {
+// Name returns the name of the file for a failure: the first words of its signature, and a hash that tells similar ones apart.
+func Name(signature metrics.Signature, scope metrics.Scope) string {
+	heading := scope.Heading(string(signature))
 	const maxWords = 24 // bytes, so that a command with the path fits on a line
 	name := ""
-	for _, w := range word.FindAllString(strings.ToLower(string(signature)), -1) {
+	for _, w := range word.FindAllString(strings.ToLower(heading), -1) {
 		if len(name)+len(w) > maxWords {
 			break
 		}
 		name += w + "-"
 	}
-	sum := sha256.Sum256([]byte(signature))
+	sum := sha256.Sum256([]byte(heading + scope.Request + scope.Role))
 	return fmt.Sprintf("%s%x%s", name, sum[:3], Extension)
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/faults/fault"
 	"chaosctl/internal/runner/schedule"
 )
 
@@ -15,6 +16,8 @@ type Variation struct {
 	Case
 	Name  string // completes "it fails ..."
 	Tries int
+
+	IsOfSubstitutes bool // it runs if the request of the case is gone, in place of the others
 }
 
 const (
@@ -32,18 +35,24 @@ const (
 )
 
 // Variations returns cases with the same faults, which a fix must pass too. Crash points try every moment already.
-func (c Case) Variations() []Variation {
+func (c Case) Variations(kinds []fault.Kind) []Variation {
 	if c.CrashPoints > 0 || len(c.Rounds) == 0 {
 		return nil
 	}
-	all := []Variation{
-		{c.quiet(), "with one client, at a quiet moment", quietTries},
-		{c.busy(), "under more load", otherTries},
+	all := append(c.withOtherOutcomes(kinds),
+		Variation{Case: c.quiet(), Name: "with one client, at a quiet moment", Tries: quietTries},
+		Variation{Case: c.busy(), Name: "under more load", Tries: otherTries},
+	)
+	if substitutes := c.atOtherRequests(); len(substitutes) > 0 {
+		for _, v := range substitutes[0].withOtherOutcomes(kinds) {
+			v.IsOfSubstitutes = true
+			all = append(all, v)
+		}
 	}
 	if len(c.Rounds) <= maxRepeatedRounds {
 		twice := c
 		twice.Rounds = slices.Concat(c.Rounds, c.Rounds)
-		all = append(all, Variation{twice, "with its faults twice", otherTries})
+		all = append(all, Variation{Case: twice, Name: "with its faults twice", Tries: otherTries})
 	}
 	return all
 }

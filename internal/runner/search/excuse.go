@@ -30,7 +30,9 @@ func excuseOf(s *service, f fault.Fault) excuse {
 	mayCountAs := func(name string) bool { // an entry for a kill also accepts what crash_loop does
 		return isAmongKinds(name) || hidesEnding && (name == harshness.Kill.Ending() || name == harshness.Stop.Ending())
 	}
-	isKnown := slices.ContainsFunc(s.Known, func(k metrics.KnownFailure) bool { return slices.ContainsFunc(k.Faults, mayCountAs) })
+	isKnown := slices.ContainsFunc(s.Known, func(k metrics.KnownFailure) bool {
+		return k.Request == "" && slices.ContainsFunc(k.Faults, mayCountAs) // the evidence tells requests apart within a chain
+	})
 	cutsPower := slices.ContainsFunc(s.Kinds, func(k fault.Kind) bool { return isAmongKinds(k.Spec.Name) && suits(k, fault.OnSync) })
 	mayRemount := f.Spec.ConflictKey == injection.DiskKey // after an error that makes the file system give up
 	_, losesDisks := f.Injector.(fault.DiskLoser)

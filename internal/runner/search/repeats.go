@@ -15,7 +15,7 @@ type suspect struct{ workload, kind string }
 
 // repeatCounts says how often each kind was in a cycle that only repeated a failure.
 type repeatCounts struct {
-	signatures      []metrics.Signature
+	failures        []metrics.Symptom
 	suspects        []suspect
 	cycles, repeats map[suspect]int
 }
@@ -28,8 +28,11 @@ func newRepeatCounts() repeatCounts {
 func (c *repeatCounts) add(workload string, r metrics.Record) (isRepeat bool) {
 	isRepeat = r.Verdict == metrics.Fail
 	for _, s := range r.Failures() {
-		if !slices.ContainsFunc(c.signatures, s.Signature.Matches) && !metrics.HasOnlyKnownFailures(r) {
-			c.signatures = append(c.signatures, s.Signature)
+		isSame := func(other metrics.Symptom) bool {
+			return s.Signature.Matches(other.Signature) && s.Overlaps(metrics.Scope{Request: other.Request})
+		}
+		if !slices.ContainsFunc(c.failures, isSame) && !metrics.HasOnlyKnownFailures(r) {
+			c.failures = append(c.failures, metrics.Symptom{Signature: s.Signature, Scope: s.Scope})
 			isRepeat = false
 		}
 	}

@@ -41,6 +41,10 @@ type conn struct {
 	overtaken  chan struct{} // closed with the next answer; nil for none
 	isDetached bool          // nothing is relayed any more, and a stage decides what the client learns
 	handshake  []*request
+
+	lastLogged *Logged
+	unended    []*Logged
+	lastChange *Logged
 }
 
 func (c *conn) relay(ctx context.Context) {
@@ -81,6 +85,7 @@ func (c *conn) relay(ctx context.Context) {
 // reset resets both sides. It must be called with the lock of the proxy, or before there is a server.
 func (c *conn) reset() {
 	c.isReset = true
+	c.logEnd()
 	c.cancel()
 	reset(c.client)
 	if c.server != nil {
@@ -204,6 +209,9 @@ func (c *conn) pump(d direction, from source, to *net.TCPConn) (last chunk, err 
 		_, err := to.Write(c.outgoing(d, next))
 		if err != nil && !c.discards(d) {
 			return chunk{}, err
+		}
+		if err == nil && d == toClient && len(next.marks) > 0 {
+			c.logResponses(next)
 		}
 	}
 }

@@ -70,6 +70,7 @@ type sentRequest struct {
 // beginHit needs the lock of the proxy.
 func beginHit(r *ActiveRule, c *conn, q *request) *hit {
 	h := &hit{rule: r, conn: c, request: q, evidence: Hit{Link: c.link, Outcome: r.rule.Outcome, At: time.Now()}}
+	h.logOutcome(r.rule.Outcome)
 	c.openHits.Add(1)
 	r.open++
 	r.proxy.openHits++

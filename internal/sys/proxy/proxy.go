@@ -31,6 +31,9 @@ type Proxy struct {
 	openHits int
 	lastHit  time.Time // the end of the last one
 	followed []*hit    // that wait for the next requests of their callers
+
+	isLogging bool
+	log       []*Logged
 }
 
 // Relay relays a connection to the node that dial connects to. It returns when the connection has ended.
@@ -62,6 +65,7 @@ func (p *Proxy) Relay(client *net.TCPConn, link Link, dial Dial) {
 	c.relay(ctx)
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	c.logEnd()
 	delete(p.conns, c)
 }
 

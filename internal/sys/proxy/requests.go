@@ -9,11 +9,12 @@ import (
 // maxHandshake limits the different requests that are kept of the handshake of a connection.
 const maxHandshake = 64
 
-// record adds the requests in a chunk to the catalog of their link, and to the hits that wait for the next ones of their node.
+// record adds the requests in a chunk to the log, to the catalog of their link, and to the hits that wait for the next ones of their node.
 func (p *Proxy) record(c *conn, next chunk) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.messages[c.link]++
+	c.logRequests(next)
 	if next.exchanges != nil && next.exchanges.head() != nil {
 		c.noteHandshake(next.exchanges.head().request)
 	}

@@ -129,9 +129,11 @@ func (h *hit) settle(isRaised bool) {
 	defer r.proxy.mu.Unlock()
 	if isRaised {
 		h.evidence.Outcome = ServerError + Outcome(" "+h.raises)
+		h.logOutcome(h.evidence.Outcome)
 		r.announceHit()
 		return
 	}
+	h.logOutcome("")
 	r.noteUnsuited("an earlier error or the end of its connection came first")
 	r.hits = slices.DeleteFunc(r.hits, func(other *hit) bool { return other == h })
 	r.result.Count--

@@ -20,6 +20,7 @@ type request struct {
 	// Guarded by Proxy.mu:
 	isHit    [2]bool // by a rule, in each direction
 	failedBy *Fault  // replaces the response; nil for none
+	logged   *Logged // nil unless it is in the log
 }
 
 func (q *request) isHTTP1() bool { return q.Line.Method != "" }

@@ -33,7 +33,7 @@ func mayNameUnneededFaults(f metrics.Failure) bool {
 	return f.Excerpt != "" && !f.Cause.Shown && slices.ContainsFunc(f.Entries, func(k metrics.KnownFailure) bool { return len(k.Faults) > 1 })
 }
 
-// maxEntryWidth exceeds a screen, because scripts pick the entries that take one line.
+// maxEntryWidth exceeds a screen, because scripts pick the entries that take one line. The name of a request comes on top.
 const maxEntryWidth = 100
 
 // entry relies on YAML having all escapes of Go.
@@ -42,7 +42,7 @@ func entry(k metrics.KnownFailure) []string {
 	if line := "  - {" + fields + ", note: " + strconv.Quote(k.Note) + "}"; len(line) <= screen.Width {
 		return []string{line}
 	}
-	if line := "  - {" + fields + "}"; len(line) <= maxEntryWidth {
+	if line := "  - {" + fields + "}"; len(line) <= maxEntryWidth+len(k.Request) {
 		return []string{line}
 	}
 	lines := folded("  - signature: ", string(k.Signature))
@@ -66,7 +66,22 @@ func conditions(k metrics.KnownFailure) (all []string) {
 	if k.Operation != "" {
 		all = append(all, "operation: "+strconv.Quote(k.Operation))
 	}
+	if k.Request != "" {
+		all = append(all, "request: "+strconv.Quote(k.Request))
+	}
+	if k.Role != "" {
+		all = append(all, "role: "+role(k.Role))
+	}
 	return all
+}
+
+// role quotes a name that YAML could take for a number, a boolean or null.
+func role(name string) string {
+	isSpecial := slices.Contains([]string{"true", "false", "null"}, name) || strings.ContainsAny(name[:1], "0123456789")
+	if isSpecial {
+		return strconv.Quote(name)
+	}
+	return word(name)
 }
 
 func list(kinds []string) string {

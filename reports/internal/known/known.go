@@ -51,7 +51,7 @@ func Unmatched(s metrics.Summary) (sentences []string) {
 		case len(k.Narrower) > 0:
 			sentences = append(sentences, fmt.Sprintf("covers %d different failures: %s", len(k.Narrower), k.Signature))
 		case k.Cycles == 0:
-			text := "did not appear: " + k.Heading(string(k.Signature))
+			text := "did not appear: " + Name(k.Signature, k.Scope)
 			if len(k.Faults) > 0 {
 				text += " " + list(k.Faults)
 			}
@@ -59,6 +59,18 @@ func Unmatched(s metrics.Summary) (sentences []string) {
 		}
 	}
 	return sentences
+}
+
+// Name returns a signature with all of its scope that sets it apart.
+func Name(signature metrics.Signature, scope metrics.Scope) string {
+	name := scope.Heading(string(signature))
+	switch {
+	case scope.Request != "":
+		return name + " at " + scope.Request
+	case scope.Role != "":
+		return name + " at " + scope.Role
+	}
+	return name
 }
 
 func withNote(text, note, title string) string {

@@ -18,14 +18,18 @@ const (
 
 // run returns the outputs of a program. It gets the status and the headers, and further variables as JSON.
 func (r Response) run(ctx context.Context, program *jq.Program, input string, further map[string]string) ([]any, error) {
+	outputs, err := program.Run(ctx, input, r.variablesFor(program, further))
+	r.request.reportUnreadable(ctx, err)
+	return outputs, err
+}
+
+func (r Response) variablesFor(program *jq.Program, further map[string]string) map[string]string {
 	variables := map[string]string{statusVariable: strconv.Itoa(r.Code)}
 	maps.Copy(variables, further)
 	if strings.Contains(program.String(), headersVariable) {
 		variables[headersVariable] = string(jq.Encode(r.headersFor(program.String())))
 	}
-	outputs, err := program.Run(ctx, input, variables)
-	r.request.reportUnreadable(ctx, err)
-	return outputs, err
+	return variables
 }
 
 // first returns the first output of a program, which must not be null.

@@ -268,7 +268,7 @@
 - title: known
   path: known[]
   intro: |
-    A failed campaign prints the entries that accept its failures. Without `disk`, `writes` or `operation`, an entry accepts all values of
+    A failed campaign prints the entries that accept its failures. Without one of the keys from `disk` to `role`, an entry accepts all values of
     that key. See [Failures](failures.md).
   keys:
     - [signature, "required", "signature of the failure"]
@@ -276,6 +276,8 @@
     - [disk, "any", "for a loss: `intact`, `power_cut` or `faulty`"]
     - [writes, "any", "for a loss: `newest` or `old`"]
     - [operation, "any", "for an outage: the name of the operation, or `all`"]
+    - [request, "any", "the guilty request with its roles, as in `api → db: COMMIT`; it needs no `faults`"]
+    - [role, "any", "for a failure without a request: the role that its faults have hit"]
     - [note, "", "shown with the failure, such as a link to the bug report"]
 
 - title: attach

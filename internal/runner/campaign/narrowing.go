@@ -1,0 +1,222 @@
+package campaign
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"chaosctl/faults/fault"
+	"chaosctl/internal/runner/reproducer"
+	"chaosctl/internal/tools/minimize"
+	"chaosctl/metrics"
+	"chaosctl/metrics/history"
+	"chaosctl/reports"
+)
+
+// requestFacts is what a campaign knows about the requests at which one signature appears.
+type requestFacts struct {
+	guilty   []metrics.Interruption
+	passed   map[reproducer.Try]bool    // without their operations and durations
+	controls map[string]bool            // whether each of metrics.Controls has passed
+	cases    map[string]reproducer.Case // by guilty request, if a trial has found it
+}
+
+func newRequestFacts() *requestFacts {
+	return &requestFacts{passed: map[reproducer.Try]bool{}, controls: map[string]bool{}, cases: map[string]reproducer.Case{}}
+}
+
+// narrowing returns the facts for the records of the campaign.
+func (f *requestFacts) narrowing(known []metrics.KnownFailure) *metrics.Narrowing {
+	n := &metrics.Narrowing{Guilty: slices.Clone(f.guilty)}
+	for t := range f.passed {
+		isUntried := func(outcome string) bool { return !f.passed[reproducer.Try{Request: t.Request, Outcome: outcome}] }
+		if !slices.ContainsFunc(reproducer.LossOutcomes(), isUntried) && !slices.Contains(n.Harmless, t.Request) {
+			n.Harmless = append(n.Harmless, t.Request)
+		}
+	}
+	for name, hasPassed := range f.controls {
+		if hasPassed {
+			n.Calm = append(n.Calm, name)
+		}
+	}
+	slices.Sort(n.Harmless)
+	slices.Sort(n.Calm)
+	n.Known = slices.DeleteFunc(slices.Clone(known), func(k metrics.KnownFailure) bool { return k.Request == "" })
+	return n
+}
+
+// learn takes any cycle, also of a trial.
+func (f *requestFacts) learn(r metrics.Record, signature metrics.Signature) {
+	for _, s := range r.Symptoms {
+		if s.Signature != signature || s.Interruption == nil {
+			continue
+		}
+		if _, isKnown := f.narrowing(nil).GuiltyAt(s.Interruption.Request); !isKnown {
+			f.guilty = append(f.guilty, metrics.Interruption{
+				Request: s.Interruption.Request, Outcome: s.Interruption.Outcome, Operation: s.Interruption.Operation,
+			})
+		}
+	}
+	for _, w := range r.FaultWindows {
+		if !w.Cleared && r.Verdict != metrics.Pass {
+			continue
+		}
+		for _, hit := range w.Requests {
+			f.passed[reproducer.Try{Request: history.RequestName(r.Roles, hit.From, hit.To, hit.Name), Outcome: hit.Outcome}] = true
+		}
+	}
+}
+
+// narrower runs the trials that decide between the candidates of a failure, unless earlier cycles have done that.
+//
+// Each candidate first loses its response, and then is lost itself, while its operation runs alone. If none is guilty then, the changes
+// among them get the outcome that is closest to the fault: a caller that was killed is killed just before their responses.
+type narrower struct {
+	*comparer
+	*requestFacts
+	record metrics.Record
+}
+
+func (n *narrower) run() {
+	for _, c := range n.symptom.Candidates {
+		n.decide(c, c.Own, reproducer.LossOutcomes())
+		n.decide(c, c.Requests, reproducer.LossOutcomes())
+		n.decide(c, c.Requests, n.closestOutcomes())
+		if !n.narrowing(nil).Decides(c) {
+			return
+		}
+	}
+	controls := metrics.Controls(n.record, n.symptom)
+	for _, name := range slices.Sorted(maps.Keys(controls)) {
+		if _, hasRun := n.controls[name]; !hasRun {
+			n.runControl(name, controls[name])
+		}
+	}
+}
+
+// decide tries some outcomes at some of the candidates.
+func (n *narrower) decide(c metrics.Candidates, requests, outcomes []string) {
+	for !n.narrowing(nil).Decides(c) {
+		var tries []reproducer.Try
+		for _, outcome := range outcomes {
+			for _, request := range requests {
+				t := reproducer.Try{Request: request, Outcome: outcome}
+				if _, isGuilty := n.narrowing(nil).GuiltyAt(request); !isGuilty && !n.passed[t] {
+					tries = append(tries, t)
+				}
+			}
+		}
+		if len(tries) == 0 || !n.try(tries[:min(len(tries), maxTries)], c.Operation) {
+			return
+		}
+	}
+}
+
+// maxTries bounds the rounds of one trial.
+const maxTries = 32
+
+// try reports whether it has learned anything. The chain ends at its first damage.
+func (n *narrower) try(tries []reproducer.Try, operation string) (hasLearned bool) {
+	kinds := n.failure.Plan.Registry.Faults
+	chain, tries := n.failure.Best.Case.Trying(kinds, tries, operation, n.longestFault())
+	if len(tries) == 0 {
+		return false
+	}
+	_, _ = n.compare(chain, minimize.Limits{Cycles: 1, Failures: 1}) // at the end of the time, it has no cycle
+	guilty := len(n.guilty)
+	passed := len(n.passed)
+	for _, e := range n.cycles[chain.Key()] {
+		r := *e.Record
+		n.learn(r, n.symptom.Signature)
+		if !n.hasLookedFor(r) {
+			continue
+		}
+		for i, t := range tries[:min(len(tries), len(r.FaultWindows))] {
+			if _, isGuilty := n.narrowing(nil).GuiltyAt(t.Request); !isGuilty {
+				n.passed[t] = true // also if it has not come: then its operation does not send it
+			} else if r.FaultWindows[i].Effective && !r.FaultWindows[i].Cleared {
+				n.cases[t.Request] = chain.Keeping(func(position int) bool { return position == i })
+			}
+		}
+	}
+	return len(n.guilty) > guilty || len(n.passed) > passed
+}
+
+// closestOutcomes returns the outcomes that do to one request what the suspects have done to all.
+func (n *narrower) closestOutcomes() (outcomes []string) {
+	for _, position := range n.symptom.Suspects {
+		outcomes = append(outcomes, reproducer.OutcomesLike(n.record.FaultWindows[position])...)
+	}
+	return distinct(outcomes)
+}
+
+// longestFault returns how long a caller may have waited.
+func (n *narrower) longestFault() (longest time.Duration) {
+	for _, position := range n.symptom.Suspects {
+		longest = max(longest, n.record.FaultWindows[position].Planned)
+	}
+	return longest
+}
+
+func (n *narrower) runControl(name string, w history.FaultWindow) {
+	f, err := fault.Parse(n.failure.Plan.Registry.Faults, w.Fault)
+	if err != nil {
+		return
+	}
+	if t, _ := n.compare(n.failure.Best.Case.Calm(f), minimize.Limits{Cycles: 1, Failures: 1}); t.Cycles > 0 {
+		n.controls[name] = t.Failed == 0
+	}
+}
+
+// needsNarrowing reports whether a failure has candidates, or an entry for a request may yet accept it.
+func (r *reducer) needsNarrowing(record metrics.Record, s metrics.Symptom) bool {
+	return !metrics.IsKnown(record, s) && (len(s.Candidates) > 0 || len(r.entriesForRequests(s)) > 0)
+}
+
+func (r *reducer) entriesForRequests(s metrics.Symptom) []metrics.KnownFailure {
+	return slices.DeleteFunc(slices.Clone(r.plan.Known), func(k metrics.KnownFailure) bool {
+		return k.Request == "" || !k.Names(metrics.Symptom{Signature: s.Signature, Former: s.Former})
+	})
+}
+
+func (r *reducer) factsOf(signature metrics.Signature) *requestFacts {
+	if r.facts[signature] == nil {
+		r.facts[signature] = newRequestFacts()
+	}
+	return r.facts[signature]
+}
+
+// narrow stores the facts that trace a failure to a request. The verdict or the number of problems depends on them once a request is
+// known or guilty, so the trials then get the time that those for known failures have.
+func (j *reduction) narrow(record metrics.Record, s metrics.Symptom) error {
+	facts := j.factsOf(s.Signature)
+	for stored, err := range reports.Records(j.plan.Dir) {
+		if err != nil {
+			break // the campaign may be writing the last line
+		}
+		facts.learn(stored, s.Signature)
+	}
+	entries := j.entriesForRequests(s)
+	limit := min(j.causeBudget, causeLimit, time.Until(j.deadline))
+	if len(entries)+len(facts.guilty) > 0 {
+		limit = min(causeLimit, time.Until(j.deadline)+knownGrace)
+	}
+	f, err := newFailure(j.plan, record, s)
+	if err != nil {
+		return fmt.Errorf("trace it to a request: %w", err)
+	}
+	began := time.Now()
+	anywhere := s
+	anywhere.Scope = metrics.Scope{}
+	f.File = f.File.WithScope(anywhere.Scope)
+	(&narrower{&comparer{j.newTrials(f, limit), anywhere, j.cycles}, facts, record}).run()
+	if len(entries) == 0 {
+		j.causeBudget -= time.Since(began)
+	}
+	j.diagnoses = slices.DeleteFunc(slices.Clone(j.diagnoses), func(d metrics.Diagnosis) bool {
+		return d.Narrowing != nil && d.Signature == s.Signature
+	})
+	j.diagnoses = append(j.diagnoses, metrics.Diagnosis{Signature: s.Signature, Narrowing: facts.narrowing(entries)})
+	return reports.WriteDiagnoses(j.plan.Dir, j.diagnoses)
+}

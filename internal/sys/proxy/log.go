@@ -1,0 +1,168 @@
+package proxy
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"chaosctl/internal/input/opkey"
+	"chaosctl/internal/sys/protocol"
+	"chaosctl/internal/sys/wait"
+	"chaosctl/metrics/history"
+)
+
+// Limits of the log.
+const (
+	maxLogged     = 8000
+	maxLoggedKeys = 16 // of one request
+)
+
+// Logged is a request in the log of a proxy. Proxy.mu guards those that the proxy still holds.
+type Logged struct {
+	Link
+	Name     string
+	IsRead   bool
+	Keys     []string // of the operations that it mentions
+	Sent     time.Time
+	Ended    time.Time // with its response or its connection; zero before that
+	Response string    // as in history.Request
+	Outcome  Outcome   // that a rule has given it
+
+	isOneWay bool
+}
+
+func (l *Logged) isUndisturbed() bool { return l.Outcome == "" && l.Response == history.ResponseOK }
+
+// BeginLog starts to log the requests apart from handshakes, and forgets the earlier ones that have ended.
+func (p *Proxy) BeginLog() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.isLogging = true
+	p.log = slices.DeleteFunc(p.log, func(l *Logged) bool { return !l.Ended.IsZero() })
+}
+
+// EndLog returns the requests since BeginLog in the order of their arrival, with names that may be stored.
+func (p *Proxy) EndLog() []Logged {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	all := make([]Logged, len(p.log))
+	for i, l := range p.log {
+		all[i] = *l
+		all[i].Name = p.catalogs[l.Link].Name(l.Name)
+	}
+	return all
+}
+
+// logRequests takes data of a client; the lock of the proxy is held. The data before the first mark continues an earlier request.
+func (c *conn) logRequests(next chunk) {
+	if !c.proxy.isLogging {
+		return
+	}
+	from := 0
+	for _, m := range next.marks {
+		c.addKeys(next.data[from:max(from, m.position)])
+		from = max(from, m.position)
+		if !m.IsHandshake {
+			c.logRequest(m.request)
+		}
+	}
+	c.addKeys(next.data[from:])
+}
+
+func (c *conn) logRequest(q *request) {
+	l := &Logged{Link: c.link, Name: q.Name, IsRead: q.IsRead, Sent: q.arrived, isOneWay: q.IsOneWay}
+	if c.lastChange != nil && strings.Contains(q.Name, " after ") { // a commit is named after the last write
+		l.Keys = c.lastChange.Keys
+	}
+	if !q.IsRead {
+		c.lastChange = l
+	}
+	if l.isOneWay {
+		l.Ended = l.Sent
+		l.Response = history.ResponseOK
+	} else {
+		c.unended = append(c.unended, l)
+	}
+	q.logged = l
+	c.lastLogged = l
+	c.proxy.addToLog(l)
+}
+
+// addKeys takes a part of the last request.
+func (c *conn) addKeys(data []byte) {
+	if c.lastLogged == nil {
+		return
+	}
+	for _, key := range opkey.Find(data, maxLoggedKeys) {
+		c.lastLogged.Keys = withKey(c.lastLogged.Keys, key)
+	}
+}
+
+func withKey(keys []string, key string) []string {
+	if len(keys) == maxLoggedKeys || slices.Contains(keys, key) {
+		return keys
+	}
+	return append(slices.Clip(keys), key)
+}
+
+// addToLog makes room at the cost of the requests that explain least; mu is held.
+func (p *Proxy) addToLog(l *Logged) {
+	p.log = append(p.log, l)
+	if len(p.log) <= maxLogged {
+		return
+	}
+	for _, isNeedless := range []func(*Logged) bool{
+		func(l *Logged) bool { return l.isUndisturbed() && l.IsRead },
+		(*Logged).isUndisturbed,
+		func(*Logged) bool { return true },
+	} {
+		older := slices.DeleteFunc(slices.Clone(p.log[:len(p.log)/2]), isNeedless)
+		p.log = append(older, p.log[len(p.log)/2:]...)
+		if len(p.log) <= maxLogged*3/4 {
+			return
+		}
+	}
+}
+
+// logResponses takes data that has reached a client.
+func (c *conn) logResponses(next chunk) {
+	c.proxy.mu.Lock()
+	defer c.proxy.mu.Unlock()
+	for _, m := range next.marks {
+		response := history.ResponseOK
+		if slices.ContainsFunc(next.parts, func(r protocol.Response) bool { return r.ID == m.ID && r.Status == protocol.Failed }) {
+			response = history.ResponseError
+		}
+		if wait.IsClosed(m.abandoned) || wait.IsClosed(c.clientClosed) && c.hasClosedLate(m.request) {
+			response = ""
+		}
+		for _, q := range append(slices.Clip(m.others), m.request) {
+			if q.logged != nil {
+				q.logged.Ended = time.Now()
+				q.logged.Response = response
+			}
+		}
+	}
+	c.unended = slices.DeleteFunc(c.unended, func(l *Logged) bool { return !l.Ended.IsZero() })
+}
+
+// logEnd ends the requests of a connection that have no response; the lock of the proxy is held.
+func (c *conn) logEnd() {
+	for _, l := range c.unended {
+		l.Ended = time.Now()
+	}
+	c.unended = nil
+}
+
+// logOutcome needs the lock of the proxy. An exchange enters the log only now, because the requests in it are logged too.
+func (h *hit) logOutcome(outcome Outcome) {
+	q := h.request
+	if !h.conn.proxy.isLogging {
+		return
+	}
+	if q.logged == nil {
+		q.logged = &Logged{Link: h.conn.link, Name: q.Name, Sent: q.arrived, Ended: time.Now()}
+		h.conn.proxy.addToLog(q.logged)
+	}
+	q.logged.Outcome = outcome
+}

@@ -1,0 +1,25 @@
+package history
+
+import "time"
+
+// Request is a request between two nodes, as the proxy has seen it. Its name has no values.
+type Request struct {
+	From   int      `json:"from"`
+	To     int      `json:"to"`
+	Name   string   `json:"name"`
+	IsRead bool     `json:"read,omitempty"`
+	Keys   []string `json:"keys,omitempty"` // of the operations that it mentions; a commit has those of the last write
+
+	Sent  time.Duration `json:"sent"`
+	Ended time.Duration `json:"ended"` // with its response or its connection, or Never
+
+	// Response is ResponseOK or ResponseError. It is empty if none has come while the caller waited.
+	Response string `json:"response,omitempty"`
+	// Outcome is as in RequestHit, if a fault has aimed at the request.
+	Outcome string `json:"outcome,omitempty"`
+}
+
+// RequestName returns the name of a request between two nodes with their roles, as in "api → db: BEGIN".
+func RequestName(roles Roles, from, to int, name string) string {
+	return roles.Of(from).Name + " → " + roles.Of(to).Name + ": " + name
+}

@@ -1,0 +1,117 @@
+package metrics
+
+import (
+	"regexp"
+	"strings"
+
+	"chaosctl/internal/input/message"
+)
+
+// Interruption is the request to which a failure has been traced, and what a fault did to it.
+type Interruption struct {
+	Request   string `json:"request"`             // with its roles, as in "api → db: COMMIT after INSERT INTO charges"
+	Outcome   string `json:"outcome"`             // as in history.RequestHit, or the kind of fault that has hit its caller
+	Operation string `json:"operation,omitempty"` // the name of the one that has caused the request, if that is known
+
+	// Of the cycle in which it was hit:
+	Fault string      `json:"fault,omitempty"` // with its parameters
+	Key   string      `json:"key,omitempty"`   // of that operation
+	Steps []TraceStep `json:"steps,omitempty"`
+}
+
+// TraceStep is one of the requests that the operation of an Interruption has caused, around the one that was hit.
+type TraceStep struct {
+	AtMS    float64 `json:"at_ms"`
+	Request string  `json:"request"`
+	Outcome string  `json:"outcome,omitempty"` // empty if it got an ordinary response
+	IsHit   bool    `json:"hit,omitempty"`
+}
+
+// Condition returns the words before and after the request in a title, such as "if the response to" and "is lost".
+func (i Interruption) Condition() (before, after string) {
+	const response = "if the response to"
+	switch i.Outcome {
+	case "request lost":
+		return "if", "is lost"
+	case "request held":
+		return "if", "arrives late"
+	case "response lost":
+		return response, "is lost"
+	case "response cut in half":
+		return response, "is cut in half"
+	case "response held":
+		return response, "is late"
+	case "response never sent":
+		return response, "never comes"
+	case "HTTP error without delivery":
+		return "if", "gets an HTTP error"
+	case "HTTP error after delivery":
+		return "if", "is delivered, but gets an HTTP error"
+	case "kill":
+		return "if the caller is killed before the response to", ""
+	case "stop":
+		return "if the caller is stopped before the response to", ""
+	case "pause":
+		return "if the caller is paused before the response to", ""
+	}
+	if name, isError := strings.CutPrefix(i.Outcome, "server error "); isError {
+		return "if", "gets the server error " + name
+	}
+	return "if", "is interrupted"
+}
+
+// String returns the end of a title.
+func (i Interruption) String() string {
+	before, after := i.Condition()
+	return strings.TrimSpace(before + " " + i.Request + " " + after)
+}
+
+// interruptedBy returns a symptom that has been traced to a request. A crash in an own function needs no more to identify it.
+func (s Symptom) interruptedBy(i Interruption) Symptom {
+	s.Interruption = &i
+	s.Candidates = nil
+	s.Role = ""
+	s.PowerCut = nil
+	s.Writes = ""
+	if s.Disk != "" {
+		s.Disk = IntactDisk
+	}
+	if s.isOfInvariant() && i.Operation != "" && !s.hasQuietRole() {
+		s.Title = message.OneLine(i.Operation) + " breaks " + s.Checker
+	}
+	s.Title += " " + i.String()
+	if !s.hasFrame() {
+		s.Request = i.Request
+	}
+	return s
+}
+
+func (s Symptom) hasQuietRole() bool { return s.Stall != nil && len(s.Stall.Roles) > 0 }
+
+func (s Symptom) hasFrame() bool { return s.Signature.withoutFrame() != s.Signature }
+
+// anyRequest stands for all requests of a link, as in "api → db: *".
+const anyRequest = "*"
+
+// linkOf returns the roles of a request.
+func linkOf(request string) string {
+	link, _, _ := strings.Cut(request, ": ")
+	return link
+}
+
+// isSameRequest allows for masks. A proxy that has seen fewer requests may keep a word which another one has recognized as a value.
+func isSameRequest(a, b string) bool { return a == b || coversRequest(a, b) || coversRequest(b, a) }
+
+// coversRequest lets a * stand for one value. "POST /orders/*" must not cover "POST /orders/*/refund", which is other code.
+func coversRequest(pattern, request string) bool {
+	link, name, _ := strings.Cut(pattern, ": ")
+	if link != linkOf(request) || !strings.Contains(name, "*") {
+		return false
+	}
+	if name == anyRequest {
+		return true
+	}
+	expression := strings.ReplaceAll(regexp.QuoteMeta(pattern), `\*`, `[^/:. ]*`)
+	isMatch, _ := regexp.MatchString("^"+expression+"$", request) // a pattern that is no UTF-8 matches nothing
+	return isMatch
+}

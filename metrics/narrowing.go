@@ -1,0 +1,102 @@
+package metrics
+
+import (
+	"slices"
+	"strings"
+
+	"chaosctl/internal/metrics/harshness"
+	"chaosctl/metrics/history"
+)
+
+// Narrowing holds what a campaign has learned about the requests at which a signature appears. It decides between the Candidates of
+// all its cycles.
+//
+// Suppose that a kill of the database leaves a double charge, and may have interrupted INSERT or COMMIT. The sweep or a trial has shown
+// the same signature after a lost response to COMMIT, and none at INSERT. So the kill has met the bug at COMMIT.
+type Narrowing struct {
+	Guilty   []Interruption `json:"guilty,omitempty"`   // each has been enough for the signature
+	Harmless []string       `json:"harmless,omitempty"` // requests that were lost, and so were their responses, without it
+	// Calm has the Controls that have passed with no request in flight.
+	Calm []string `json:"calm,omitempty"`
+	// Known has the campaign's entries for requests. They may match a cycle only now.
+	Known []KnownFailure `json:"known,omitempty"`
+}
+
+// GuiltyAt returns the interruption of a request that has shown the signature.
+func (n Narrowing) GuiltyAt(request string) (Interruption, bool) {
+	if i := slices.IndexFunc(n.Guilty, func(i Interruption) bool { return isSameRequest(i.Request, request) }); i >= 0 {
+		return n.Guilty[i], true
+	}
+	return Interruption{}, false
+}
+
+// IsOpen reports whether a request is neither guilty nor harmless yet.
+func (n Narrowing) IsOpen(request string) bool {
+	_, isGuilty := n.GuiltyAt(request)
+	return !isGuilty && !slices.Contains(n.Harmless, request)
+}
+
+// Controls returns the faults that must be harmless at a calm moment before a symptom can be blamed on a request, by their kinds and
+// roles. A kill that loses old data may well interrupt a guilty request, too.
+func Controls(r Record, s Symptom) map[string]history.FaultWindow {
+	controls := map[string]history.FaultWindow{}
+	for _, w := range unaimed(suspectsOf(r, s)) {
+		if harshness.Of(w) > harshness.Running && slices.ContainsFunc(s.Candidates, func(c Candidates) bool { return c.IsBlind }) {
+			controls[kindOf(w.Fault)+" of "+strings.Join(rolesHitBy(w, r.Roles), ", ")] = w
+		}
+	}
+	return controls
+}
+
+func narrowingOf(r Record, s Symptom) Narrowing {
+	for _, d := range r.Diagnoses {
+		if d.Narrowing != nil && d.Signature == s.Signature {
+			return *d.Narrowing
+		}
+	}
+	return Narrowing{}
+}
+
+// narrowed returns one symptom for each guilty request among its candidates, or else the symptom itself. Each set of candidates
+// needs a guilty one. If that was seen to be interrupted, the others do not matter.
+func narrowed(r Record, s Symptom) (all []Symptom) {
+	n := narrowingOf(r, s)
+	for name := range Controls(r, s) {
+		if !slices.Contains(n.Calm, name) {
+			return []Symptom{s}
+		}
+	}
+	for _, c := range s.Candidates {
+		guilty := n.guiltyOf(c)
+		if len(guilty) == 0 {
+			return []Symptom{s}
+		}
+		for _, i := range guilty {
+			one := s.interruptedBy(Interruption{Request: i.Request, Outcome: i.Outcome, Operation: i.Operation})
+			if !slices.ContainsFunc(all, func(other Symptom) bool { return other.Request == one.Request }) {
+				all = append(all, one)
+			}
+		}
+	}
+	if len(all) == 0 {
+		return []Symptom{s}
+	}
+	return all
+}
+
+// Decides reports whether it knows which of some candidates are guilty.
+func (n Narrowing) Decides(c Candidates) bool { return len(n.guiltyOf(c)) > 0 }
+
+func (n Narrowing) guiltyOf(c Candidates) (guilty []Interruption) {
+	for _, requests := range [][]string{c.Own, c.Requests} {
+		if len(guilty) > 0 || slices.ContainsFunc(requests, n.IsOpen) {
+			break
+		}
+		for _, request := range requests {
+			if i, isGuilty := n.GuiltyAt(request); isGuilty {
+				guilty = append(guilty, i)
+			}
+		}
+	}
+	return guilty
+}

@@ -1,0 +1,262 @@
+package metrics
+
+import (
+	"cmp"
+	"slices"
+
+	"chaosctl/internal/metrics/harshness"
+	"chaosctl/metrics/history"
+	"chaosctl/metrics/internal/model"
+)
+
+// Candidates are the requests of which one may explain some of the failed operations of a symptom.
+type Candidates struct {
+	Requests []string `json:"requests"`
+	// Own has those of them that mention these operations, and were seen to be interrupted.
+	Own       []string `json:"own,omitempty"`
+	Operation string   `json:"operation,omitempty"` // the name of these operations
+	// IsBlind means that nothing shows a fault meeting these operations, so the fault may have done its harm without any request.
+	IsBlind bool `json:"blind,omitempty"`
+}
+
+// maxCandidates bounds the different sets of a symptom. With more, it keeps none.
+const maxCandidates = 32
+
+// tracer traces a symptom to requests.
+//
+// Suppose that an invariant names two orders that were charged twice. The request that charges the first has its key, and a fault has
+// aimed at it and lost its response. That is enough. The second order was only in flight while the database was killed. Any of its
+// changes may be the cause, so those become its Candidates, and a Narrowing decides between them. An order that no fault has met has no
+// link to a request, and no entry for a request can accept the symptom then.
+type tracer struct {
+	*model.Traffic
+	m        *model.Model
+	symptom  Symptom
+	faults   []history.FaultWindow // all before the symptom
+	suspects []history.FaultWindow
+}
+
+// traced returns one symptom for each request that explains some of its failed operations, or else the symptom itself.
+func traced(m *model.Model, s Symptom) []Symptom {
+	r := Record{FaultWindows: m.FaultWindows}
+	s.Role = roleOf(m, s, suspectsOf(r, s))
+	if len(m.Requests) == 0 {
+		return []Symptom{s}
+	}
+	t := tracer{Traffic: model.NewTraffic(m), m: m, symptom: s, faults: faultsBefore(r, undated(s)), suspects: suspectsOf(r, s)}
+	tasks, areKnown := failedTasks(m, s)
+	if !areKnown || s.hasQuietRole() { // a stuck worker also fails the operations that no fault has met
+		return []Symptom{t.byFaults()}
+	}
+	if all, areLinked := t.byOperations(tasks); areLinked {
+		return all
+	}
+	s = t.byFaults()
+	s.Candidates = nil
+	s.IsUnlinked = s.Interruption != nil
+	return []Symptom{s}
+}
+
+func failedTasks(m *model.Model, s Symptom) (_ []model.Task, areKnown bool) {
+	if v, isInvariant := invariantOf(m, s); isInvariant {
+		return model.FailedTasks(m, v)
+	}
+	if s.Loss == nil {
+		return nil, false
+	}
+	var tasks []model.Task
+	for i := range m.Operations {
+		if slices.Contains(s.Loss.Operations, m.Operations[i].Index) {
+			tasks = append(tasks, model.Task{&m.Operations[i]})
+		}
+	}
+	return tasks, len(tasks) > 0
+}
+
+// roleOf returns the role whose processes or disks all suspects have hit, or "". A message of the service says more than that.
+func roleOf(m *model.Model, s Symptom, suspects []history.FaultWindow) (role string) {
+	hasOneRole := !slices.ContainsFunc(m.Roles, func(r history.Role) bool { return !r.CanReplace(m.Roles[0]) })
+	if hasOneRole || isCrash(s) || s.Message != "" && !genericError.MatchString(s.Message) {
+		return ""
+	}
+	for _, w := range suspects {
+		hit := rolesHitBy(w, m.Roles)
+		if len(hit) != 1 || role != "" && role != hit[0] {
+			return ""
+		}
+		role = hit[0]
+	}
+	return role
+}
+
+// rolesHitBy returns none for a fault on links, which has two ends. Roles that can replace each other count as their group.
+func rolesHitBy(w history.FaultWindow, roles history.Roles) (names []string) {
+	if !harshness.EndsNodes(w) && len(w.Stopped) == 0 && !w.DiskFailed && !w.Starved {
+		return nil
+	}
+	for _, node := range w.Nodes {
+		role := roles.Of(node)
+		names = withNew(names, cmp.Or(role.Group, role.Name))
+	}
+	return names
+}
+
+func unaimed(faults []history.FaultWindow) []history.FaultWindow {
+	return slices.DeleteFunc(slices.Clone(faults), model.IsAimed)
+}
+
+// byOperations reports false if one of the failed operations has no link to a request.
+func (t tracer) byOperations(tasks []model.Task) (all []Symptom, areLinked bool) {
+	interrupted := t.Interrupted(t.faults)
+	open := t.symptom
+	for _, task := range tasks {
+		own := slices.DeleteFunc(slices.Clone(interrupted), func(r *history.Request) bool { return !model.IsOwn(r, task) })
+		linked := own
+		if len(own) == 0 {
+			linked = slices.DeleteFunc(slices.Clone(interrupted), func(r *history.Request) bool { return !t.MayServe(r, task) })
+		}
+		linked = t.withoutCleared(linked)
+		exposed, isBlind := t.exposed(task)
+		names := t.names(slices.Concat(linked, exposed))
+		hit := slices.IndexFunc(linked, func(r *history.Request) bool { return r.Outcome != "" })
+		switch {
+		case len(names) == 0:
+			return nil, false
+		case len(names) > 1 || hit < 0:
+			c := Candidates{Requests: names, Own: t.names(own), Operation: t.operationOf(task), IsBlind: isBlind && len(own) == 0}
+			open.Candidates = withCandidates(open.Candidates, c)
+		case !slices.ContainsFunc(all, func(s Symptom) bool { return s.Interruption.Request == names[0] }):
+			all = append(all, t.symptom.interruptedBy(t.interruption(linked[hit], task)))
+		}
+	}
+	if len(open.Candidates) > 0 {
+		all = append(all, open)
+	}
+	return all, len(open.Candidates) <= maxCandidates
+}
+
+// withoutCleared prefers the requests of the rounds after which no check has found the service well. A worker's request may belong to
+// any earlier operation, so all rounds of a chain would be candidates otherwise.
+func (t tracer) withoutCleared(linked []*history.Request) []*history.Request {
+	recent := t.Interrupted(slices.DeleteFunc(slices.Clone(t.faults), func(w history.FaultWindow) bool { return w.Cleared }))
+	if kept := slices.DeleteFunc(slices.Clone(linked), func(r *history.Request) bool { return !slices.Contains(recent, r) }); len(kept) > 0 {
+		return kept
+	}
+	return linked
+}
+
+// exposed returns the changes of an operation that other faults than those at requests may have disturbed. Of an operation that had
+// its response by then, only a worker can have had work left.
+func (t tracer) exposed(task model.Task) (all []*history.Request, isBlind bool) {
+	hasMet := false
+	for _, w := range unaimed(t.faults) {
+		changes := t.Exposed(w, task)
+		if t.Met(task, w) {
+			hasMet = true
+		} else {
+			changes = slices.DeleteFunc(changes, func(r *history.Request) bool {
+				return t.m.Roles.Of(r.From).Serves || task[0].Invoked > w.InjectStarted
+			})
+		}
+		all = append(all, changes...)
+	}
+	return all, !hasMet && len(unaimed(t.faults)) > 0
+}
+
+// byFaults traces a symptom whose failed operations are unknown. That needs all suspects to have aimed at the same request.
+func (t tracer) byFaults() Symptom {
+	s := t.symptom
+	interrupted := t.Interrupted(t.suspects)
+	hits := slices.DeleteFunc(slices.Clone(interrupted), func(r *history.Request) bool { return r.Outcome == "" })
+	others := unaimed(t.suspects)
+	if len(others) == 0 && len(t.names(hits)) == 1 {
+		last := hits[len(hits)-1]
+		return s.interruptedBy(t.interruption(last, t.taskOf(last)))
+	}
+	for _, w := range others {
+		interrupted = append(interrupted, t.Exposed(w, nil)...)
+	}
+	if len(interrupted) > 0 && !s.hasFrame() {
+		s.Candidates = []Candidates{{Requests: t.names(interrupted), IsBlind: len(others) > 0}}
+	}
+	return s
+}
+
+// taskOf returns the operation that has caused a request, or nil.
+func (t tracer) taskOf(r *history.Request) model.Task {
+	keys := r.Keys
+	if inFlight := t.InFlight(r); len(keys) == 0 && len(inFlight) == 1 && t.m.Roles.Of(r.From).Serves {
+		keys = []string{inFlight[0].Key}
+	}
+	if len(keys) != 1 {
+		return nil
+	}
+	return t.m.Tasks(keys)[0]
+}
+
+func (t tracer) names(requests []*history.Request) (names []string) {
+	for _, r := range requests {
+		names = withNew(names, t.Name(r))
+	}
+	slices.Sort(names)
+	return names
+}
+
+// operationOf returns "" unless operations have names.
+func (t tracer) operationOf(task model.Task) string {
+	if task == nil || t.m.Expectations.Family != history.Applications {
+		return ""
+	}
+	return task[0].ID
+}
+
+func withCandidates(all []Candidates, c Candidates) []Candidates {
+	isSame := func(other Candidates) bool {
+		return slices.Equal(other.Requests, c.Requests) && slices.Equal(other.Own, c.Own) && other.IsBlind == c.IsBlind
+	}
+	if slices.ContainsFunc(all, isSame) {
+		return all
+	}
+	return append(all, c)
+}
+
+// stepsAround is the number of requests that a trace keeps before the one that was hit, and after it.
+const stepsAround = 10
+
+// interruption describes a hit. The operation may be nil.
+func (t tracer) interruption(hit *history.Request, task model.Task) Interruption {
+	i := Interruption{Request: t.Name(hit), Outcome: t.outcomeOf(hit), Operation: t.operationOf(task), Fault: t.faultAt(hit).Fault}
+	caused := []*history.Request{hit}
+	if task != nil {
+		i.Key = task.Key()
+		caused = t.Of(task, hit)
+	}
+	position := slices.Index(caused, hit)
+	for _, r := range caused[max(0, position-stepsAround):min(len(caused), position+stepsAround+1)] {
+		i.Steps = append(i.Steps, TraceStep{AtMS: Milliseconds(r.Sent), Request: t.Name(r), Outcome: t.outcomeOf(r), IsHit: r == hit})
+	}
+	return i
+}
+
+// faultAt returns the fault that has hit a request. It returns the zero value if none lists it among its first hits.
+func (t tracer) faultAt(r *history.Request) history.FaultWindow {
+	isLike := func(hit history.RequestHit) bool { return hit.From == r.From && hit.Name == r.Name && hit.Outcome == r.Outcome }
+	for _, w := range t.faults {
+		if slices.ContainsFunc(w.Requests, isLike) && slices.Contains(t.Interrupted([]history.FaultWindow{w}), r) {
+			return w
+		}
+	}
+	return history.FaultWindow{}
+}
+
+func (t tracer) outcomeOf(r *history.Request) string {
+	switch w := t.faultAt(r); {
+	case len(rolesHitBy(w, t.m.Roles)) > 0:
+		return kindOf(w.Fault)
+	case r.Outcome != "", r.Response == history.ResponseOK:
+		return r.Outcome
+	case r.Response == history.ResponseError:
+		return "error"
+	}
+	return "no response"
+}

@@ -1,0 +1,48 @@
+package timeline
+
+import (
+	"slices"
+	"strings"
+
+	"chaosctl/metrics"
+	"chaosctl/metrics/history"
+)
+
+// followInterruption explains the operation whose request was hit, if a finding names several.
+func (t *Timeline) followInterruption() {
+	if t.Key != "" || len(t.Failures) == 0 || t.Failures[0].Interruption == nil {
+		return
+	}
+	key := t.Failures[0].Interruption.Key
+	if slices.ContainsFunc(t.Findings, func(f metrics.Finding) bool { return slices.Contains(f.Keys, key) }) {
+		t.Key = key
+	}
+}
+
+// requestEvents returns the requests of the operation that a failure has been traced to. Those next to the hit have priority.
+func requestEvents(s metrics.Symptom) (events []Event) {
+	if s.Interruption == nil {
+		return nil
+	}
+	steps := s.Interruption.Steps
+	hit := slices.IndexFunc(steps, func(step metrics.TraceStep) bool { return step.IsHit })
+	for i, step := range steps {
+		e := moment(Request, fromMilliseconds(step.AtMS))
+		e.Key = s.Interruption.Key
+		e.Detail = step.Request
+		e.Note = step.Outcome
+		if step.IsHit {
+			e.Note = "hit: " + step.Outcome
+		}
+		e.Priority = firstPriority + max(i-hit, hit-i)/2
+		events = append(events, e)
+	}
+	return events
+}
+
+// hitsRequestOf reports whether an event is a fault at the request of a failure.
+func hitsRequestOf(s metrics.Symptom, e Event) bool {
+	return s.Interruption != nil && slices.ContainsFunc(e.Requests, func(hit history.RequestHit) bool {
+		return strings.HasSuffix(s.Interruption.Request, ": "+hit.Name)
+	})
+}
