@@ -84,12 +84,11 @@ func attributed(r Record, s Symptom) Symptom {
 		return attributedWithoutTrial(r, s)
 	}
 	smallest := cases[len(cases)-1]
-	wasUntraced := s.Interruption == nil
 	s.Disk = cases[0].Disk
 	s.Request = smallest.Request
 	s.Role = smallest.Role
 	s.Interruption = tracedIn(s, smallest)
-	s.IsUnlinked = s.IsUnlinked || smallest.Interruption != nil && len(s.Candidates) == 0 && wasUntraced
+	s.IsUnlinked = s.IsUnlinked || smallest.IsUnlinked
 	if smallest.Interruption != nil {
 		s.Disk = smallest.Disk
 		s.Writes = ""

@@ -108,14 +108,18 @@ func unaimed(faults []history.FaultWindow) []history.FaultWindow {
 // byOperations reports false if one of the failed operations has no link to a request.
 func (t tracer) byOperations(tasks []model.Task) (all []Symptom, areLinked bool) {
 	interrupted := t.Interrupted(t.faults)
+	isRecent := map[*history.Request]bool{}
+	for _, r := range t.Interrupted(slices.DeleteFunc(slices.Clone(t.faults), func(w history.FaultWindow) bool { return w.Cleared })) {
+		isRecent[r] = true
+	}
 	open := t.symptom
 	for _, task := range tasks {
-		own := slices.DeleteFunc(slices.Clone(interrupted), func(r *history.Request) bool { return !model.IsOwn(r, task) })
+		own := slices.DeleteFunc(slices.Clone(interrupted), func(r *history.Request) bool { return !t.IsOwn(r, task) })
 		linked := own
 		if len(own) == 0 {
 			linked = slices.DeleteFunc(slices.Clone(interrupted), func(r *history.Request) bool { return !t.MayServe(r, task) })
 		}
-		linked = t.withoutCleared(linked)
+		linked = preferring(linked, isRecent)
 		exposed, isBlind := t.exposed(task)
 		names := t.names(slices.Concat(linked, exposed))
 		hit := slices.IndexFunc(linked, func(r *history.Request) bool { return r.Outcome != "" })
@@ -135,12 +139,11 @@ func (t tracer) byOperations(tasks []model.Task) (all []Symptom, areLinked bool)
 	return all, len(open.Candidates) <= maxCandidates
 }
 
-// withoutCleared prefers the requests of the rounds after which no check has found the service well. A worker's request may belong to
-// any earlier operation, so all rounds of a chain would be candidates otherwise.
-func (t tracer) withoutCleared(linked []*history.Request) []*history.Request {
-	recent := t.Interrupted(slices.DeleteFunc(slices.Clone(t.faults), func(w history.FaultWindow) bool { return w.Cleared }))
-	if kept := slices.DeleteFunc(slices.Clone(linked), func(r *history.Request) bool { return !slices.Contains(recent, r) }); len(kept) > 0 {
-		return kept
+// preferring returns the recent requests among some, or all if there is none. A worker's request may belong to any earlier operation, so
+// the rounds that a chain has cleared would all be candidates otherwise.
+func preferring(linked []*history.Request, isRecent map[*history.Request]bool) []*history.Request {
+	if recent := slices.DeleteFunc(slices.Clone(linked), func(r *history.Request) bool { return !isRecent[r] }); len(recent) > 0 {
+		return recent
 	}
 	return linked
 }
@@ -240,7 +243,9 @@ func (t tracer) interruption(hit *history.Request, task model.Task) Interruption
 
 // faultAt returns the fault that has hit a request. It returns the zero value if none lists it among its first hits.
 func (t tracer) faultAt(r *history.Request) history.FaultWindow {
-	isLike := func(hit history.RequestHit) bool { return hit.From == r.From && hit.Name == r.Name && hit.Outcome == r.Outcome }
+	isLike := func(hit history.RequestHit) bool {
+		return hit.From == r.From && hit.Name == r.Name && hit.Outcome == r.Outcome
+	}
 	for _, w := range t.faults {
 		if slices.ContainsFunc(w.Requests, isLike) && slices.Contains(t.Interrupted([]history.FaultWindow{w}), r) {
 			return w

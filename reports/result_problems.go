@@ -18,7 +18,7 @@ const maxTitle = 100
 func (r result) listProblems() (all []screen.Paragraph) {
 	for i, p := range r.problems[:r.listed] {
 		p.Title = screen.Shorten(printable(p.Title), maxTitle)
-		heading := paragraph(fmt.Sprintf("%s%d. ", r.sign(metrics.Fail), i+1), headingOf(p)...)
+		heading := paragraph(fmt.Sprintf("%s%d. ", r.sign(metrics.Fail), i+1), r.headingOf(p)...)
 		heading = r.painted(metrics.Fail, heading.Worth(worthAdvice))
 		if p.Interruption != nil { // its last line names the request
 			heading = heading.Keep(screen.Height)
@@ -33,12 +33,16 @@ func (r result) listProblems() (all []screen.Paragraph) {
 }
 
 // headingOf begins a line with the request, so that its name is not wrapped.
-func headingOf(p problem.Problem) []string {
+func (r result) headingOf(p problem.Problem) []string {
 	if p.Interruption == nil {
 		return []string{p.String()}
 	}
 	before, after := p.Interruption.Condition()
-	return []string{p.Title + " " + before, strings.TrimSpace(p.Interruption.Request + " " + after)}
+	request := p.Interruption.Request
+	if r.style.ASCII {
+		request = strings.Replace(request, "→", "->", 1)
+	}
+	return []string{p.Title + " " + before, strings.TrimSpace(request + " " + after)}
 }
 
 // milderFailures counts the cycles with an error or without a verdict. If they decide the campaign, the first gets its evidence.

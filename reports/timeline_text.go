@@ -163,10 +163,8 @@ func (p printer) event(e timeline.Event) {
 	switch {
 	case e.Kind == timeline.Output, e.Kind == timeline.Disk, e.Kind == timeline.Loss, e.Kind == timeline.Stall, e.Kind == timeline.Call: // their ends matter, too
 		parts = splitAtSpaces(p.shorten(parts[0], 2*(columns-prefix)-prefix), columns-prefix)
-	case e.Kind == timeline.Request:
-		parts = splitAtSpaces(strings.ReplaceAll(parts[0], "→", p.ascii("→", "->")), columns-prefix)
-	case len(e.Requests) > 0: // its words name the nodes
-		parts = splitAtSpaces(printable(strings.ReplaceAll(e.Words, "→", p.ascii("→", "->"))), columns-prefix)
+	case len(e.Requests) > 0, e.Kind == timeline.Request: // their words name the nodes
+		parts = splitAtSpaces(printable(strings.ReplaceAll(cmp.Or(e.Words, e.Detail), "→", p.ascii("→", "->"))), columns-prefix)
 	case len(e.Labels)+len(e.Contents) == 0, len(e.Detail) > columns, e.Words != "":
 		parts[0] = p.shorten(parts[0], columns-prefix)
 	default: // labels and values must not push the outcome or a node out of the line

@@ -94,7 +94,7 @@ func stackBefore(lines []string) (s stack) {
 			break
 		}
 		m := pythonFrame().FindStringSubmatch(line)
-		if m == nil || !strings.Contains(m[1], "-packages/") && pythonLibrary().MatchString(m[1]) {
+		if len(m) == 0 || !strings.Contains(m[1], "-packages/") && pythonLibrary().MatchString(m[1]) {
 			continue
 		}
 		f := frame{name: m[2], isEntry: m[2] == "module"}

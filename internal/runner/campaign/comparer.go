@@ -86,11 +86,21 @@ func (c *comparer) scope() metrics.Scope {
 	return scope
 }
 
-// find lets a crash or an outage turn out to be that of another request, because it may show a round late.
 func (c *comparer) find(r metrics.Record) (metrics.Symptom, bool) {
 	s, isFound := repeat.Find(r, c.symptom.Signature, c.scope())
-	mayMove := c.symptom.Message != "" && !c.symptom.Cause.Shown
-	return s, isFound && (mayMove || s.Overlaps(metrics.Scope{Request: c.symptom.Request}))
+	return s, isFound && c.mayBeAtRequestOf(s)
+}
+
+// mayBeAtRequestOf keeps a failure from shrinking into the bug of another request, which its chain may have hit too.
+func (c *comparer) mayBeAtRequestOf(trial metrics.Symptom) bool {
+	own := c.symptom
+	switch {
+	case own.Message != "" && !own.Cause.Shown: // a crash or an outage may show a round late
+		return true
+	case own.Interruption == nil && len(own.Candidates) == 0:
+		return trial.Request == "" || trial.IsUnlinked
+	}
+	return trial.Overlaps(metrics.Scope{Request: own.Request})
 }
 
 // firstFailure returns zero values if the case has not failed.

@@ -22,8 +22,23 @@ type requestFacts struct {
 	cases    map[string]reproducer.Case // by guilty request, if a trial has found it
 }
 
-func newRequestFacts() *requestFacts {
-	return &requestFacts{passed: map[reproducer.Try]bool{}, controls: map[string]bool{}, cases: map[string]reproducer.Case{}}
+// newRequestFacts takes those of an earlier run of the campaign.
+func newRequestFacts(stored metrics.Narrowing) *requestFacts {
+	f := &requestFacts{guilty: stored.Guilty, passed: map[reproducer.Try]bool{}, controls: map[string]bool{}, cases: map[string]reproducer.Case{}}
+	for _, request := range stored.Harmless {
+		for _, outcome := range reproducer.LossOutcomes() {
+			f.passed[reproducer.Try{Request: request, Outcome: outcome}] = true
+		}
+	}
+	for _, name := range stored.Calm {
+		f.controls[name] = true
+	}
+	return f
+}
+
+func (f *requestFacts) isGuilty(request string) bool {
+	_, isGuilty := metrics.Narrowing{Guilty: f.guilty}.GuiltyAt(request)
+	return isGuilty
 }
 
 // narrowing returns the facts for the records of the campaign.
@@ -49,10 +64,7 @@ func (f *requestFacts) narrowing(known []metrics.KnownFailure) *metrics.Narrowin
 // learn takes any cycle, also of a trial.
 func (f *requestFacts) learn(r metrics.Record, signature metrics.Signature) {
 	for _, s := range r.Symptoms {
-		if s.Signature != signature || s.Interruption == nil {
-			continue
-		}
-		if _, isKnown := f.narrowing(nil).GuiltyAt(s.Interruption.Request); !isKnown {
+		if s.Signature == signature && s.Interruption != nil && !s.IsUnlinked && !f.isGuilty(s.Interruption.Request) {
 			f.guilty = append(f.guilty, metrics.Interruption{
 				Request: s.Interruption.Request, Outcome: s.Interruption.Outcome, Operation: s.Interruption.Operation,
 			})
@@ -102,7 +114,7 @@ func (n *narrower) decide(c metrics.Candidates, requests, outcomes []string) {
 		for _, outcome := range outcomes {
 			for _, request := range requests {
 				t := reproducer.Try{Request: request, Outcome: outcome}
-				if _, isGuilty := n.narrowing(nil).GuiltyAt(request); !isGuilty && !n.passed[t] {
+				if !n.isGuilty(request) && !n.passed[t] {
 					tries = append(tries, t)
 				}
 			}
@@ -119,7 +131,7 @@ const maxTries = 32
 // try reports whether it has learned anything. The chain ends at its first damage.
 func (n *narrower) try(tries []reproducer.Try, operation string) (hasLearned bool) {
 	kinds := n.failure.Plan.Registry.Faults
-	chain, tries := n.failure.Best.Case.Trying(kinds, tries, operation, n.longestFault())
+	chain, tries := n.failure.Best.Trying(kinds, tries, operation, n.longestFault())
 	if len(tries) == 0 {
 		return false
 	}
@@ -132,10 +144,12 @@ func (n *narrower) try(tries []reproducer.Try, operation string) (hasLearned boo
 		if !n.hasLookedFor(r) {
 			continue
 		}
+		_, hasFailed := n.find(r)
 		for i, t := range tries[:min(len(tries), len(r.FaultWindows))] {
-			if _, isGuilty := n.narrowing(nil).GuiltyAt(t.Request); !isGuilty {
+			switch {
+			case !hasFailed || r.FaultWindows[i].Cleared:
 				n.passed[t] = true // also if it has not come: then its operation does not send it
-			} else if r.FaultWindows[i].Effective && !r.FaultWindows[i].Cleared {
+			case n.isGuilty(t.Request):
 				n.cases[t.Request] = chain.Keeping(func(position int) bool { return position == i })
 			}
 		}
@@ -164,7 +178,7 @@ func (n *narrower) runControl(name string, w history.FaultWindow) {
 	if err != nil {
 		return
 	}
-	if t, _ := n.compare(n.failure.Best.Case.Calm(f), minimize.Limits{Cycles: 1, Failures: 1}); t.Cycles > 0 {
+	if t, _ := n.compare(n.failure.Best.Calm(f), minimize.Limits{Cycles: 1, Failures: 1}); t.Cycles > 0 {
 		n.controls[name] = t.Failed == 0
 	}
 }
@@ -181,9 +195,16 @@ func (r *reducer) entriesForRequests(s metrics.Symptom) []metrics.KnownFailure {
 }
 
 func (r *reducer) factsOf(signature metrics.Signature) *requestFacts {
-	if r.facts[signature] == nil {
-		r.facts[signature] = newRequestFacts()
+	if r.facts[signature] != nil {
+		return r.facts[signature]
 	}
+	var stored metrics.Narrowing
+	for _, d := range r.narrowings() {
+		if d.Signature == signature {
+			stored = *d.Narrowing
+		}
+	}
+	r.facts[signature] = newRequestFacts(stored)
 	return r.facts[signature]
 }
 

@@ -131,7 +131,7 @@ func (f *Failure) repeatIn(p *Plan, user Request) error {
 	task.MinPasses = repeat.MinReplayPasses
 	task.MaxTries = user.Cycles
 	if p.Place.IsDisposable() {
-		task.Variations = variationsOf(f.File, f.Best.Variations(p.Registry.Faults), task, p.Plan)
+		task.Variations = variationsOf(f.File, f.Best.Variations(p.Registry.Faults, f.File.Request), task, p.Plan)
 		addReadings(&task, f.File, f.Best.Case, p, task.Needed())
 	} else {
 		task.MaxTries = max(user.Cycles, 1)

@@ -15,7 +15,9 @@ func variationsOf(file reproducer.File, variations []reproducer.Variation, own r
 	for _, v := range variations {
 		varied, err := taskOf(file, v.Case, p)
 		if err == nil && varied.Schedule != own.Schedule {
-			all = append(all, repeat.Variation{Name: v.Name, Schedule: varied.Schedule, Tries: v.Tries, IsOfSubstitutes: v.IsOfSubstitutes})
+			all = append(all, repeat.Variation{
+				Name: v.Name, Before: varied.Before, Schedule: varied.Schedule, Tries: v.Tries, IsOfSubstitutes: v.IsOfSubstitutes,
+			})
 		}
 	}
 	return all
@@ -42,7 +44,7 @@ func addReadings(task *repeat.Task, file reproducer.File, c reproducer.Case, p *
 		return
 	}
 	readings, isComplete := c.Readings(p.Service.Roles)
-	if !isComplete || len(readings) > 0 && len(c.Before) > 0 {
+	if !isComplete {
 		task.Weakening = cmp.Or(task.Weakening, "the reproducer names nodes by number, and the description has changed since: "+
 			"write their roles into its schedule, as in node=db")
 		return

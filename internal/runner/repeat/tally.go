@@ -23,6 +23,7 @@ const (
 // variant counts the tries of the schedule, of a variation, or of a group of substitutes.
 type variant struct {
 	schedules []string // that take turns
+	before    []string // as in Variation
 	patience  int
 	needed    int    // passes, or tries of a variation
 	variation string // its name, if it is one
@@ -109,7 +110,7 @@ func NewTallyOf(task Task, accepts func(metrics.Record, metrics.Symptom) bool) *
 	for _, v := range task.Variations {
 		t.variations = append(t.variations, &variant{
 			schedules: []string{v.Schedule}, patience: substitutePatience, needed: v.Tries, variation: v.Name,
-			isOfSubstitutes: v.IsOfSubstitutes,
+			before: v.Before, isOfSubstitutes: v.IsOfSubstitutes,
 		})
 	}
 	return t
@@ -184,12 +185,16 @@ func (t *Tally) Next() []string {
 	v := slices.MinFunc(open, func(a, b *variant) int { return a.started - b.started })
 	schedule := v.schedules[v.started%len(v.schedules)]
 	v.started++
+	if len(v.before) > 0 {
+		return append(slices.Clone(v.before), schedule)
+	}
 	return append(slices.Clone(t.task.Before), schedule)
 }
 
 // Has reports whether a cycle has one of the schedules of the task.
 func (t *Tally) Has(r metrics.Record) bool {
-	return t.variantOf(r) != nil || slices.Contains(t.task.Before, r.FaultSpec)
+	prepares := func(v *variant) bool { return slices.Contains(v.before, r.FaultSpec) }
+	return t.variantOf(r) != nil || slices.Contains(t.task.Before, r.FaultSpec) || slices.ContainsFunc(t.variations, prepares)
 }
 
 func (t *Tally) variantOf(r metrics.Record) *variant {

@@ -54,6 +54,8 @@ type Variation struct {
 	Name     string `json:"name"` // such as "under more load"
 	Schedule string `json:"schedule"`
 	Tries    int    `json:"tries"`
+	// Before replaces that of the task, and is as long. It may be empty.
+	Before []string `json:"before,omitempty"`
 	// IsOfSubstitutes means that it runs after the substitutes, if those have taken the place of the schedule.
 	IsOfSubstitutes bool `json:"of_substitutes,omitempty"`
 }

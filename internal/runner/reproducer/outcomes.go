@@ -1,6 +1,7 @@
 package reproducer
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -129,13 +130,20 @@ func (c Case) Calm(f fault.Fault) Case {
 
 var httpName = regexp.MustCompile(`^[A-Z]+ /`)
 
-// withOtherOutcomes returns the variations in which each fault at a request has another outcome.
+// withOtherOutcomes returns the variations in which the fault at a request has another outcome. Of several such faults, it takes the
+// last one at the request of the failure, which may be empty.
 //
 // Suppose that a caller now asks whether its charge has arrived before it repeats it. That survives a lost response. But if the first
 // request is only late, the answer is no, and both arrive.
-func (c Case) withOtherOutcomes(kinds []fault.Kind) (all []Variation) {
+func (c Case) withOtherOutcomes(kinds []fault.Kind, request string) (all []Variation) {
+	guilty := c.faultAt(request)
 	for _, o := range outcomes() {
-		varied := c.Replacing(func(_ int, f fault.Fault) fault.Fault { return o.inPlaceOf(kinds, f) })
+		varied := c.Replacing(func(_ int, f fault.Fault) fault.Fault {
+			if f.Brief() != guilty {
+				return f
+			}
+			return o.inPlaceOf(kinds, f)
+		})
 		if o.phrase == "" || varied.Key() == c.Key() {
 			continue
 		}
@@ -152,9 +160,24 @@ func (c Case) withOtherOutcomes(kinds []fault.Kind) (all []Variation) {
 	return all
 }
 
-// inPlaceOf returns a fault itself if it aims at no request, has the outcome already, or cannot have it.
+// faultAt returns the text of the last fault at a request with its roles, or else at any request. It returns "" if there is none.
+func (c Case) faultAt(request string) string {
+	var named, other string
+	for _, f := range c.Faults() {
+		if _, isAimed := f.Injector.(requestAimer); !isAimed {
+			continue
+		}
+		other = f.Brief()
+		if strings.HasSuffix(request, ": "+f.Param("request")) {
+			named = f.Brief()
+		}
+	}
+	return cmp.Or(named, other)
+}
+
+// inPlaceOf returns a fault itself if it has the outcome already, or cannot have it.
 func (o outcome) inPlaceOf(kinds []fault.Kind, f fault.Fault) fault.Fault {
-	if _, isAimed := f.Injector.(requestAimer); !isAimed || o.isOf(f) {
+	if o.isOf(f) {
 		return f
 	}
 	request := f.Param("request")

@@ -61,7 +61,7 @@ func TestNumberMayHaveMeantEachRole(t *testing.T) {
 
 func TestVariationsGiveARequestTheOtherOutcomes(t *testing.T) {
 	var names, ofSubstitutes []string
-	for _, v := range shopCase(t, `drop_acks(request="COMMIT",count=1,for=1s)`).Variations(shopKinds()) {
+	for _, v := range shopCase(t, `drop_acks(request="COMMIT",count=1,for=1s)`).Variations(shopKinds(), "") {
 		switch request := v.Faults()[0].Param("request"); {
 		case v.IsOfSubstitutes && request == "*":
 			ofSubstitutes = append(ofSubstitutes, v.Name)

@@ -34,17 +34,18 @@ const (
 	maxRepeatedRounds = 3
 )
 
-// Variations returns cases with the same faults, which a fix must pass too. Crash points try every moment already.
-func (c Case) Variations(kinds []fault.Kind) []Variation {
+// Variations returns cases near this one, which a fix must pass too. It takes the request of the failure, which may be empty. Crash
+// points try every moment already.
+func (c Case) Variations(kinds []fault.Kind, request string) []Variation {
 	if c.CrashPoints > 0 || len(c.Rounds) == 0 {
 		return nil
 	}
-	all := append(c.withOtherOutcomes(kinds),
+	all := append(c.withOtherOutcomes(kinds, request),
 		Variation{Case: c.quiet(), Name: "with one client, at a quiet moment", Tries: quietTries},
 		Variation{Case: c.busy(), Name: "under more load", Tries: otherTries},
 	)
 	if substitutes := c.atOtherRequests(); len(substitutes) > 0 {
-		for _, v := range substitutes[0].withOtherOutcomes(kinds) {
+		for _, v := range substitutes[0].withOtherOutcomes(kinds, "") {
 			v.IsOfSubstitutes = true
 			all = append(all, v)
 		}

@@ -60,8 +60,9 @@ func (c *conn) logRequests(next chunk) {
 	}
 	from := 0
 	for _, m := range next.marks {
-		c.addKeys(next.data[from:max(from, m.position)])
-		from = max(from, m.position)
+		until := min(max(from, m.position), len(next.data))
+		c.addKeys(next.data[from:until])
+		from = until
 		if !m.IsHandshake {
 			c.logRequest(m.request)
 		}

@@ -23,6 +23,7 @@ func (t Task) overlaps(i Interval) bool {
 
 // FailedTasks returns the operations because of which an invariant was broken at any time. It reports false unless it knows them all.
 func FailedTasks(m *Model, v history.Invariant) (_ []Task, areKnown bool) {
+	v.Evaluations = slices.DeleteFunc(slices.Clone(v.Evaluations), func(e history.Evaluation) bool { return e.IsBroken() && m.Waives(v, e) })
 	broken, _ := v.Violation()
 	if broken == nil {
 		return nil, false
@@ -71,6 +72,7 @@ type Traffic struct {
 	operations map[string]string // their names, by key
 	own        map[string][]*history.Request
 	kinds      []*requestKind
+	inFlight   map[*history.Request][]*history.Operation // the results of InFlight so far
 }
 
 // requestKind stands for the requests with one name between two roles.
@@ -82,7 +84,9 @@ type requestKind struct {
 
 // NewTraffic indexes History.Requests.
 func NewTraffic(m *Model) *Traffic {
-	t := &Traffic{m: m, operations: map[string]string{}, own: map[string][]*history.Request{}}
+	t := &Traffic{
+		m: m, operations: map[string]string{}, own: map[string][]*history.Request{}, inFlight: map[*history.Request][]*history.Operation{},
+	}
 	for _, op := range m.Operations {
 		t.operations[op.Key] = op.ID
 	}
@@ -169,8 +173,13 @@ func (t *Traffic) interrupts(w history.FaultWindow, effect Interval, r *history.
 	return t.touches(w, r.From) || t.touches(w, r.To)
 }
 
-// IsOwn reports whether a request mentions an operation.
-func IsOwn(r *history.Request, task Task) bool { return slices.Contains(r.Keys, task.Key()) }
+// IsOwn reports whether a request mentions an operation, and is not that of an invariant which reads it back.
+func (t *Traffic) IsOwn(r *history.Request, task Task) bool {
+	if !slices.Contains(r.Keys, task.Key()) {
+		return false
+	}
+	return !r.IsRead || !t.m.Roles.Of(r.From).Serves || task.overlaps(lifeOf(r))
+}
 
 // MayServe reports whether a request that mentions no operation may belong to one. A front end works for the operations in flight.
 // Without any, and in a worker, the request may belong to each earlier one.
@@ -185,12 +194,17 @@ func (t *Traffic) MayServe(r *history.Request, task Task) bool {
 }
 
 // InFlight returns the operations that were in flight when a request was sent.
-func (t *Traffic) InFlight(r *history.Request) (all []*history.Operation) {
+func (t *Traffic) InFlight(r *history.Request) []*history.Operation {
+	all, isKnown := t.inFlight[r]
+	if isKnown {
+		return all
+	}
 	for i := range t.m.Operations {
 		if op := &t.m.Operations[i]; op.Overlaps(r.Sent, r.Sent) {
 			all = append(all, op)
 		}
 	}
+	t.inFlight[r] = all
 	return all
 }
 
@@ -238,8 +252,7 @@ func (t *Traffic) Of(task Task, hit *history.Request) (all []*history.Request) {
 		isDuring := task.overlaps(Interval{From: r.Sent, Until: r.Sent})
 		isOfWorker := r.From == hit.From && !task.overlaps(lifeOf(hit)) && task[0].Invoked <= r.Sent && r.Sent <= hit.Sent+afterHit
 		switch {
-		case r == hit:
-		case IsOwn(r, task) && (isDuring || !r.IsRead || isOfWorker && !t.m.Roles.Of(r.From).Serves): // later reads are those of invariants
+		case r == hit, t.IsOwn(r, task):
 		case len(r.Keys) == 0 && isDuring && t.m.Roles.Of(r.From).Serves && len(t.InFlight(r)) == 1:
 		case len(r.Keys) == 0 && isOfWorker && !r.IsRead && len(t.InFlight(hit)) <= 1:
 		default:
