@@ -190,7 +190,11 @@ func (c *failureCounter) joined() *failureCounter {
 			return isKept && clearer.standsFor(key)
 		})
 		if first >= 0 {
-			joined.counts[clearestFirst[first]] += c.counts[key]
+			clearer := clearestFirst[first]
+			joined.counts[clearer] += c.counts[key]
+			if e := c.simplest[key]; e.Role != clearer.scope.Role && e.Cause.Shown && len(e.Cause.Faults) == 0 { // it needs no role
+				joined.simplest[clearer] = e
+			}
 			delete(joined.simplest, key)
 		}
 	}

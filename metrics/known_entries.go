@@ -15,6 +15,8 @@ type proposal struct {
 	kinds   []string // all by which an entry can name its faults
 	isGuess bool     // it names several faults of a chain, which no trial has told apart
 
+	roles []string // that its suspects have hit
+
 	hasOperations bool // it is about the data of operations, and no outage or crash
 }
 
@@ -25,6 +27,9 @@ var genericError = regexp.MustCompile(`(?i)^\W*\w*\W*$|internal (server )?error|
 // may be a missing sync. So a failure that also happens at a milder fault needs one for each.
 func proposalsFor(r Record, s Symptom) (all []proposal) {
 	own := proposal{KnownFailure: KnownFailure{Signature: s.Signature, Scope: s.Scope}, of: failureName{s.Signature, s.Scope}}
+	for _, w := range suspectsOf(r, s) {
+		own.roles = withNew(own.roles, rolesHitBy(w, r.Roles)...)
+	}
 	if s.Request != "" {
 		return []proposal{own.atRequest(r, s)}
 	}
@@ -41,7 +46,7 @@ func proposalsFor(r Record, s Symptom) (all []proposal) {
 			all = append(all, p)
 		}
 		p.Disk = c.Disk
-		p.Role = c.Role
+		p.Role = cmp.Or(c.Role, s.Role)
 		p.Writes = cmp.Or(c.Writes, s.Writes)
 		all = append(all, p)
 	}
@@ -124,6 +129,20 @@ func withLinks(all []proposal) []proposal {
 	return all
 }
 
+// withRoles narrows an entry for a fault at several roles to the one that has been enough in another cycle.
+func withRoles(all []proposal) []proposal {
+	narrowed := slices.Clone(all)
+	for i, p := range all {
+		isEnough := func(other proposal) bool {
+			return other.Signature == p.Signature && slices.Contains(p.roles, other.Role)
+		}
+		if j := slices.IndexFunc(all, isEnough); j >= 0 && p.Role == "" && p.Request == "" {
+			narrowed[i].Role = all[j].Role
+		}
+	}
+	return narrowed
+}
+
 // proposals holds each proposal once, under its text.
 type proposals map[string]proposal
 
@@ -144,7 +163,7 @@ func (all proposals) needed() (kept []proposal) {
 		return cmp.Or(slices.Compare(rank(a), rank(b)), cmp.Compare(fmt.Sprint(a), fmt.Sprint(b)))
 	}
 	slices.SortFunc(sorted, byRank)
-	sorted = withLinks(sorted)
+	sorted = withLinks(withRoles(sorted))
 	slices.SortFunc(sorted, byRank)
 	for _, p := range sorted {
 		if !slices.ContainsFunc(kept, func(other proposal) bool { return other.replaces(p) }) {

@@ -37,11 +37,15 @@ func (n Narrowing) IsOpen(request string) bool {
 }
 
 // Controls returns the faults that must be harmless at a calm moment before a symptom can be blamed on a request, by their kinds and
-// roles. A kill that loses old data may well interrupt a guilty request, too.
+// roles. A kill that loses old data may well interrupt a guilty request, too. So may any fault while the load alone does the harm, for
+// which an empty window stands.
 func Controls(r Record, s Symptom) map[string]history.FaultWindow {
-	controls := map[string]history.FaultWindow{}
-	for _, w := range unaimed(suspectsOf(r, s)) {
-		if harshness.Of(w) > harshness.Running && slices.ContainsFunc(s.Candidates, func(c Candidates) bool { return c.IsBlind }) {
+	if !slices.ContainsFunc(s.Candidates, func(c Candidates) bool { return c.IsBlind }) {
+		return nil
+	}
+	controls := map[string]history.FaultWindow{noFault: {}}
+	for _, w := range suspectsOf(r, s) {
+		if harshness.Of(w) > harshness.Running {
 			controls[kindOf(w.Fault)+" of "+strings.Join(rolesHitBy(w, r.Roles), ", ")] = w
 		}
 	}

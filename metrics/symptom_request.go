@@ -51,11 +51,17 @@ func traced(m *model.Model, s Symptom) []Symptom {
 	if all, areLinked := t.byOperations(tasks); areLinked {
 		return all
 	}
-	s = t.byFaults()
-	s.Candidates = nil
-	s.IsUnlinked = s.Interruption != nil
+	// One hit may also damage later operations. Under load, so may anything else.
+	isEarlier := func(task model.Task) bool { return task[0].Returned < t.suspects[0].InjectStarted }
+	if blamed := t.byFaults(); blamed.Interruption != nil && t.isOneRound() && !slices.ContainsFunc(tasks, isEarlier) {
+		s = blamed
+		s.IsUnlinked = true
+	}
 	return []Symptom{s}
 }
+
+// isOneRound reports whether the only suspect has aimed at a request, while one operation ran alone.
+func (t tracer) isOneRound() bool { return len(t.suspects) == 1 && t.suspects[0].Alone }
 
 func failedTasks(m *model.Model, s Symptom) (_ []model.Task, areKnown bool) {
 	if v, isInvariant := invariantOf(m, s); isInvariant {
@@ -126,7 +132,7 @@ func (t tracer) byOperations(tasks []model.Task) (all []Symptom, areLinked bool)
 		switch {
 		case len(names) == 0:
 			return nil, false
-		case len(names) > 1 || hit < 0:
+		case len(names) > 1 || hit < 0 || len(own) == 0 && !t.isSurelyOf(linked[hit], task):
 			c := Candidates{Requests: names, Own: t.names(own), Operation: t.operationOf(task), IsBlind: isBlind && len(own) == 0}
 			open.Candidates = withCandidates(open.Candidates, c)
 		case !slices.ContainsFunc(all, func(s Symptom) bool { return s.Interruption.Request == names[0] }):
@@ -137,6 +143,12 @@ func (t tracer) byOperations(tasks []model.Task) (all []Symptom, areLinked bool)
 		all = append(all, open)
 	}
 	return all, len(open.Candidates) <= maxCandidates
+}
+
+// isSurelyOf reports whether a hit without a key has met an operation: that was in flight, or it was the only work.
+func (t tracer) isSurelyOf(hit *history.Request, task model.Task) bool {
+	w := t.faultAt(hit)
+	return slices.Contains(t.InFlight(hit), task[len(task)-1]) || w.Alone && !harshness.EndsNodes(w)
 }
 
 // preferring returns the recent requests among some, or all if there is none. A worker's request may belong to any earlier operation, so
@@ -163,16 +175,19 @@ func (t tracer) exposed(task model.Task) (all []*history.Request, isBlind bool) 
 		}
 		all = append(all, changes...)
 	}
-	return all, !hasMet && len(unaimed(t.faults)) > 0
+	return all, !hasMet
 }
 
-// byFaults traces a symptom whose failed operations are unknown. That needs all suspects to have aimed at the same request.
+// byFaults traces a symptom whose failed operations are unknown. That needs all suspects to have aimed at the same request. Wrong data
+// may come from any other operation or from the end of a caller, so under load or after a kill, it is left to trials.
 func (t tracer) byFaults() Symptom {
 	s := t.symptom
 	interrupted := t.Interrupted(t.suspects)
 	hits := slices.DeleteFunc(slices.Clone(interrupted), func(r *history.Request) bool { return r.Outcome == "" })
 	others := unaimed(t.suspects)
-	if len(others) == 0 && len(t.names(hits)) == 1 {
+	isOfService := isCrash(s) || s.Checker == RecoveryTimeCheck || s.hasQuietRole()
+	isExact := isOfService || t.isOneRound() && !harshness.EndsNodes(t.suspects[0])
+	if len(others) == 0 && len(t.names(hits)) == 1 && isExact {
 		last := hits[len(hits)-1]
 		return s.interruptedBy(t.interruption(last, t.taskOf(last)))
 	}
@@ -180,7 +195,7 @@ func (t tracer) byFaults() Symptom {
 		interrupted = append(interrupted, t.Exposed(w, nil)...)
 	}
 	if len(interrupted) > 0 && !s.hasFrame() {
-		s.Candidates = []Candidates{{Requests: t.names(interrupted), IsBlind: len(others) > 0}}
+		s.Candidates = []Candidates{{Requests: t.names(interrupted), IsBlind: true}}
 	}
 	return s
 }

@@ -26,7 +26,8 @@ const (
 
 func newBank(hasKeys bool) *bank {
 	b := &bank{hasKeys: hasKeys}
-	b.Expectations = history.Expectations{Nodes: 2, Family: history.Applications, MaxRecovery: 100 * time.Millisecond}
+	b.Expectations = history.Expectations{Nodes: 2, Quorum: 1, Family: history.Applications, MaxRecovery: 100 * time.Millisecond}
+	b.Expectations.Guarantees.Durable = true
 	b.Roles = history.Roles{{Name: "api", Count: 1, Serves: true}, {Name: "db", Count: 1, HoldsData: true}}
 	return b.run("credit").run("debit")
 }
@@ -68,6 +69,11 @@ func (b *bank) loseResponse() *bank {
 
 func (b *bank) kill(node int) *bank {
 	b.interrupt(history.FaultWindow{Fault: "kill", Nodes: []int{node}, Killed: true})
+	return b
+}
+
+func (b *bank) alone() *bank {
+	b.FaultWindows[len(b.FaultWindows)-1].Alone = true
 	return b
 }
 
@@ -134,8 +140,9 @@ func TestEntryForARequestNeedsALinkFromEachFailedOperation(t *testing.T) {
 		"an earlier operation fails too":       {newBank(true).fail().run("credit").loseResponse().fail(), false},
 		"a later operation fails too":          {newBank(true).run("credit").loseResponse().fail().run("credit").fail(), false},
 		"a kill loses an earlier operation":    {newBank(true).run("credit").fail().run("credit").kill(1), false},
-		"nothing names the operation":          {newBank(true).run("credit").loseResponse(), true},
-		"nothing names it, in the last round":  {newBank(true).run("debit").loseResponse().cleared().run("credit").loseResponse(), true},
+		"nothing names the operation":          {newBank(true).run("credit").loseResponse().alone(), true},
+		"nothing names it, under load":         {newBank(true).run("credit").loseResponse(), false},
+		"nothing names it, in the last round":  {newBank(true).run("debit").loseResponse().cleared().run("credit").loseResponse().alone(), true},
 		"nothing names it, among two requests": {newBank(true).run("debit").loseResponse().run("credit").loseResponse(), false},
 		"nothing names it, at a kill":          {newBank(true).run("credit").kill(1), false},
 	} {
@@ -147,7 +154,8 @@ func TestEntryForARequestNeedsALinkFromEachFailedOperation(t *testing.T) {
 
 func TestEntryForUnlinkedOperationsNamesItsFault(t *testing.T) {
 	t.Parallel()
-	b := newBank(true).run("credit").loseResponse().run("debit").fail()
+	diff(t, []string{"It is broken, after drop_acks"}, problemsOf(newBank(true).run("credit").loseResponse().run("debit").fail().record()))
+	b := newBank(true).run("credit").loseResponse().alone().run("debit").fail()
 	entries := metrics.Summarize(metrics.CampaignInfo{}, []metrics.Record{b.record()}).Failures[0].Entries
 	diff(t, []string{"drop_acks"}, entries[0].Faults)
 	diff(t, atCredit, entries[0].Request)
@@ -158,7 +166,7 @@ func TestNarrowingDecidesBetweenTheCandidatesOfAKill(t *testing.T) {
 	t.Parallel()
 	guilty := []metrics.Interruption{{Request: atCredit, Outcome: "response lost", Operation: "credit"}}
 	both := append(slices.Clone(guilty), metrics.Interruption{Request: atDebit, Outcome: "request lost"})
-	calm := []string{"kill of db"}
+	calm := []string{"kill of db", "none"}
 	for name, c := range map[string]struct {
 		metrics.Narrowing
 		requests string
@@ -167,7 +175,8 @@ func TestNarrowingDecidesBetweenTheCandidatesOfAKill(t *testing.T) {
 		"two are guilty":      {metrics.Narrowing{Guilty: both, Calm: calm}, atCredit + atDebit},
 		"one is untried":      {metrics.Narrowing{Guilty: guilty, Calm: calm}, ""},
 		"none is guilty":      {metrics.Narrowing{Harmless: []string{atCredit, atDebit}, Calm: calm}, ""},
-		"the kill is untried": {metrics.Narrowing{Guilty: guilty, Harmless: []string{atDebit}}, ""},
+		"the kill is untried": {metrics.Narrowing{Guilty: guilty, Harmless: []string{atDebit}, Calm: calm[1:]}, ""},
+		"the load is untried": {metrics.Narrowing{Guilty: guilty, Harmless: []string{atDebit}, Calm: calm[:1]}, ""},
 	} {
 		c.Known = []metrics.KnownFailure{entryAt(atCredit)}
 		r := newBank(false).run("credit").kill(1).record().WithDiagnoses([]metrics.Diagnosis{{Signature: "invariant: once", Narrowing: &c.Narrowing}})
@@ -189,6 +198,11 @@ func TestFailureWithoutARequestHasItsRole(t *testing.T) {
 	entries := metrics.Summarize(metrics.CampaignInfo{}, []metrics.Record{atAPI.record()}).Failures[0].Entries
 	diff(t, true, metrics.HasOnlyKnownFailures(atAPI.record(entries...)))
 	diff(t, false, metrics.HasOnlyKnownFailures(atDB.record(entries...)))
+
+	atBoth := newBank(true).fail().run("credit").kill(0)
+	atBoth.FaultWindows[0].Nodes = []int{0, 1}
+	failures := metrics.Summarize(metrics.CampaignInfo{}, []metrics.Record{atBoth.record(), atAPI.record()}).Failures
+	diff(t, entries, failures[0].Entries)
 }
 
 func TestReleasedEntryAcceptsATracedFailure(t *testing.T) {

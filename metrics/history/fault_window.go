@@ -48,8 +48,9 @@ type FaultWindow struct {
 	// Settlings counts how often the cycle had waited for the nodes to agree before the round of the fault. The harness sets it.
 	Settlings int `json:"settlings,omitempty"`
 
-	// Cleared is set if one operation ran alone under the fault, after which the service served and its invariants held. The harness
-	// sets it.
+	// Alone is set if one operation ran alone under the fault. The harness sets it.
+	Alone bool `json:"alone,omitempty"`
+	// Cleared is set if the service served after such a round, and its invariants held. The harness sets it.
 	Cleared bool `json:"cleared,omitempty"`
 	// Touched lists the nodes without which the rest of the cluster is free of the fault. The harness sets it. Empty means all.
 	Touched []int `json:"touched,omitempty"`

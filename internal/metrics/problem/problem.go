@@ -115,6 +115,8 @@ func isRepeatedBy(mild, harsh metrics.Failure) bool {
 		return mild.Request == harsh.Request
 	case !mild.Overlaps(metrics.Scope{Role: harsh.Role}):
 		return false
+	case harsh.Role != "" && mild.Cause.Shown && len(mild.Cause.Faults) == 0:
+		return true
 	case mild.Operation != harsh.Operation:
 		return slices.Equal(mild.Cause.Faults, harsh.Cause.Faults) || !harsh.Cause.Shown || !mild.Cause.Shown
 	case mild.Writes != "" && harsh.Writes != "" && mild.Writes != harsh.Writes:

@@ -129,6 +129,10 @@ func (d *diagnoser) findCause(isThorough bool) error {
 		isShown = needsAll
 		own = d.caseOf(d.suspected, isShown)
 	}
+	if d.tryEachRole() {
+		isOwnCycle = false
+		own = d.caseOf(d.suspected, isShown)
+	}
 	if i := slices.IndexFunc(d.record.Symptoms, func(s metrics.Symptom) bool { return s.Signature == own.Signature }); i >= 0 && isOwnCycle {
 		own.PowerCut = d.record.Symptoms[i].PowerCut // the milder cases decide whether its files are blamed
 	}
@@ -143,6 +147,21 @@ func (d *diagnoser) findCause(isThorough bool) error {
 	}
 	d.smallestCause().Mildest = isMildest && isShown
 	return d.storeEvidence(smallest)
+}
+
+// tryEachRole reports whether a single fault at several roles has also failed at one of them, which then becomes the suspect.
+func (d *diagnoser) tryEachRole() bool {
+	faults := d.suspected.Faults()
+	if len(faults) != 1 || faults[0].Spec.ActsOnLinks() || d.symptom.Request != "" {
+		return false
+	}
+	for _, one := range d.suspected.AtEachRole(d.record.Roles) {
+		if t, _ := d.compare(one, minimize.Limits{Cycles: 1, Failures: 1}); t.Failed > 0 { // the later trials notice the end of the time
+			d.suspected = one
+			return true
+		}
+	}
+	return false
 }
 
 // tryKillAlone replaces a single power cut on a used cluster. To repeat it on a new one first might take all the time.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"chaosctl/faults/fault"
+	"chaosctl/internal/input/faultexpr"
 	"chaosctl/internal/runner/reproducer"
 	"chaosctl/internal/tools/minimize"
 	"chaosctl/metrics"
@@ -144,7 +145,8 @@ func (n *narrower) try(tries []reproducer.Try, operation string) (hasLearned boo
 		if !n.hasLookedFor(r) {
 			continue
 		}
-		_, hasFailed := n.find(r)
+		s, hasFailed := n.find(r)
+		n.learnFromCaller(r, s, tries)
 		for i, t := range tries[:min(len(tries), len(r.FaultWindows))] {
 			switch {
 			case !hasFailed || r.FaultWindows[i].Cleared:
@@ -155,6 +157,17 @@ func (n *narrower) try(tries []reproducer.Try, operation string) (hasLearned boo
 		}
 	}
 	return len(n.guilty) > guilty || len(n.passed) > passed
+}
+
+// learnFromCaller takes a trial that has failed after the end of a caller, with no operation to show for it. Its request counts as guilty,
+// because a failure that relies on this also needs its control.
+func (n *narrower) learnFromCaller(r metrics.Record, s metrics.Symptom, tries []reproducer.Try) {
+	if len(s.Suspects) != 1 || len(s.Candidates) == 0 || s.Suspects[0] >= len(tries) || len(r.FaultWindows[s.Suspects[0]].Requests) == 0 {
+		return
+	}
+	if t := tries[s.Suspects[0]]; !n.isGuilty(t.Request) {
+		n.guilty = append(n.guilty, metrics.Interruption{Request: t.Request, Outcome: t.Outcome})
+	}
 }
 
 // closestOutcomes returns the outcomes that do to one request what the suspects have done to all.
@@ -174,13 +187,25 @@ func (n *narrower) longestFault() (longest time.Duration) {
 }
 
 func (n *narrower) runControl(name string, w history.FaultWindow) {
-	f, err := fault.Parse(n.failure.Plan.Registry.Faults, w.Fault)
-	if err != nil {
+	control, err := n.controlFor(w)
+	if err != nil { // the failure then keeps its faults
 		return
 	}
-	if t, _ := n.compare(n.failure.Best.Calm(f), minimize.Limits{Cycles: 1, Failures: 1}); t.Cycles > 0 {
+	if t, _ := n.compare(control, minimize.Limits{Cycles: 1, Failures: 1}); t.Cycles > 0 {
 		n.controls[name] = t.Failed == 0
 	}
+}
+
+func (n *narrower) controlFor(w history.FaultWindow) (reproducer.Case, error) {
+	if w.Fault == "" {
+		return n.failure.Best.OnlyLoad(), nil
+	}
+	anyMoment := faultexpr.Read(w.Fault)
+	if anyMoment.Has("request") {
+		anyMoment = anyMoment.Only("node", "down", "signal", "grace")
+	}
+	f, err := fault.Parse(n.failure.Plan.Registry.Faults, anyMoment.String())
+	return n.failure.Best.Calm(f), err
 }
 
 // needsNarrowing reports whether a failure has candidates, or an entry for a request may yet accept it.

@@ -95,7 +95,7 @@ func (r *faultRunner) runRound(ctx context.Context, index int, load roundLoad) e
 	if load.bursts != nil {
 		load.solo = r.plan.schedule.Rounds[index].Operation()
 	}
-	windows := &windowRecorder{plan: r.plan, rec: r.rec, nodes: r.nodes}
+	windows := &windowRecorder{plan: r.plan, rec: r.rec, nodes: r.nodes, isSolo: load.solo != ""}
 	current := &round{
 		plan: r.plan, rec: r.rec, nodes: r.nodes, windows: windows, roundLoad: load,
 		injector: &injector{

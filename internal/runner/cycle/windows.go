@@ -20,6 +20,8 @@ type windowRecorder struct {
 	plan  *plan
 	rec   *recorder
 	nodes *nodeSet
+
+	isSolo bool // one operation runs alone in its round
 }
 
 // WindowID identifies a fault by its cycle and its position in the schedule, from 0.
@@ -35,6 +37,7 @@ func (r *windowRecorder) of(active fault.Injection, f *scheduledFault) history.F
 	w.ID = r.plan.windowID(f)
 	w.Planned = r.plan.duration(f)
 	w.Settlings = r.plan.settlingsBefore(f)
+	w.Alone = r.isSolo
 	return w
 }
 

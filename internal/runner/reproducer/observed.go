@@ -148,6 +148,8 @@ func (y Cycle) target(f fault.Fault, size int, w history.FaultWindow, all []hist
 	leader := y.leaderAt(w.InjectStarted)
 	aim := f.Aim(size, max(leader, 0))
 	isOpen := aim.Count < len(aim.Among)
+	// Without a leader, the primary is the first node that serves, and another role may take its place.
+	isOpen = isOpen || leader < 0 && len(y.Record.Roles) > 1 && aim.Param != "" && f.Param(aim.Param) == "primary"
 	isUsersChoice := !isOpen && !y.Record.Generated
 	if aim.Param == "" || aim.Count != len(w.Nodes) || aim.Count == size || isUsersChoice {
 		return ""

@@ -50,6 +50,12 @@ func LossOutcomes() []string { return []string{string(proxy.ResponseLost), strin
 func OutcomesLike(w history.FaultWindow) []string {
 	late := []string{string(proxy.ResponseHeld), string(proxy.RequestHeld)}
 	switch {
+	case len(w.Requests) > 0 && !harshness.EndsNodes(w) && len(w.Stopped) == 0:
+		i := slices.IndexFunc(outcomes(), func(o outcome) bool { return strings.HasPrefix(w.Requests[0].Outcome, o.name) })
+		if i < 0 {
+			return late
+		}
+		return []string{outcomes()[i].name}
 	case harshness.Of(w) == harshness.Stop:
 		return []string{"stop"}
 	case harshness.EndsNodes(w):
@@ -128,6 +134,15 @@ func (c Case) Calm(f fault.Fault) Case {
 	return c.quiet()
 }
 
+// OnlyLoad returns a case with the same clients, which run for a second without any fault.
+func (c Case) OnlyLoad() Case {
+	c.Before = nil
+	c.Rounds = nil
+	c.Burst = 0
+	c.Load = time.Second
+	return c
+}
+
 var httpName = regexp.MustCompile(`^[A-Z]+ /`)
 
 // withOtherOutcomes returns the variations in which the fault at a request has another outcome. Of several such faults, it takes the
@@ -157,8 +172,20 @@ func (c Case) withOtherOutcomes(kinds []fault.Kind, request string) (all []Varia
 		}
 		all = append(all, Variation{Case: varied, Name: o.phrase, Tries: tries})
 	}
+	again := c.Replacing(func(_ int, f fault.Fault) fault.Fault {
+		if f.Brief() != guilty || f.Param("count") != "1" || f.Param("each") == "true" {
+			return f
+		}
+		return WithParams(f, map[string]string{"count": retriesHit})
+	})
+	if again.Key() != c.Key() {
+		all = append(all, Variation{Case: again, Name: "if the retries are hit too", Tries: otherTries})
+	}
 	return all
 }
+
+// retriesHit outlasts the few retries of half a fix.
+const retriesHit = "4"
 
 // faultAt returns the text of the last fault at a request with its roles, or else at any request. It returns "" if there is none.
 func (c Case) faultAt(request string) string {

@@ -57,6 +57,26 @@ func (c Case) renaming(names map[int]string) Case {
 	return c
 }
 
+// AtEachRole takes a case with one fault that hits several roles at once, and returns a case for each of them.
+func (c Case) AtEachRole(roles history.Roles) (all []Case) {
+	aim := c.Faults()[0].Aim(c.Nodes, 0)
+	if aim.Param == "" || aim.Count < len(aim.Among) || len(roles) < 2 {
+		return nil
+	}
+	for rest := aim.Among; len(rest) > 0; {
+		isAlike := func(node int) bool { return roles.Of(node).CanReplace(roles.Of(rest[0])) }
+		alike := slices.DeleteFunc(slices.Clone(rest), func(node int) bool { return !isAlike(node) })
+		if len(alike) == len(aim.Among) {
+			return nil
+		}
+		all = append(all, c.Replacing(func(_ int, f fault.Fault) fault.Fault {
+			return WithParams(f, map[string]string{aim.Param: nodeSet(alike)})
+		}))
+		rest = slices.DeleteFunc(slices.Clone(rest), isAlike)
+	}
+	return all
+}
+
 // numbers returns those by which the case selects nodes.
 func (c Case) numbers() []int {
 	isNamed := map[int]bool{}

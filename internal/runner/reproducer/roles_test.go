@@ -59,6 +59,18 @@ func TestNumberMayHaveMeantEachRole(t *testing.T) {
 	}
 }
 
+func TestFaultAtSeveralRolesSplitsIntoOneForEach(t *testing.T) {
+	c := shopCase(t, "kill(node=all)")
+	c.Nodes = shopRoles().Size()
+	var got []string
+	for _, one := range c.AtEachRole(shopRoles()) {
+		got = append(got, one.WithRoles(shopRoles()).Schedule().Brief())
+	}
+	if want := []string{"kill(node=api/1+api/2)", "kill(node=db)"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestVariationsGiveARequestTheOtherOutcomes(t *testing.T) {
 	var names, ofSubstitutes []string
 	for _, v := range shopCase(t, `drop_acks(request="COMMIT",count=1,for=1s)`).Variations(shopKinds(), "") {
