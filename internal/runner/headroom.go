@@ -36,6 +36,8 @@ type headroom struct {
 	// is added meanwhile.
 	awaitsStarts bool
 	hasStarted   map[*try]bool // the running tries whose cluster is ready
+
+	awaitsControl bool // the verdict needs the control for losses, so that may exceed the most clusters
 }
 
 func newHeadroom() *headroom { return &headroom{starts: map[*try]int{}, hasStarted: map[*try]bool{}} }
@@ -87,5 +89,9 @@ func (h *headroom) update(now time.Time, busy float64, running, processors int) 
 	if h.awaitsStarts && running-len(h.hasStarted) >= max(1, processors/2) {
 		return false
 	}
-	return running < cmp.Or(h.ceiling, cmp.Or(h.perCore, maxClustersPerCore)*processors) && h.load < maxBusyShare*float64(processors)
+	most := cmp.Or(h.perCore, maxClustersPerCore) * processors
+	if h.awaitsControl {
+		most++
+	}
+	return running < cmp.Or(h.ceiling, most) && h.load < maxBusyShare*float64(processors)
 }

@@ -49,6 +49,10 @@ func TestServiceThatStartsSlowlyGetsOneClusterForEachProcessor(t *testing.T) {
 		if got := h.update(h.at.Add(time.Second), 0, 2, 2); got != want {
 			t.Errorf("after a start of %v, a third cluster is admitted: %v", start, got)
 		}
+		h.awaitsControl = true
+		if !h.update(h.at.Add(time.Second), 0, 2, 2) {
+			t.Errorf("after a start of %v, the control for losses must wait", start)
+		}
 	}
 }
 

@@ -57,8 +57,11 @@ func (e earlyLoss) next() *try {
 	return e.loss.next()
 }
 
+// isWaiting reports whether the control is needed, and has not begun.
+func (s *lossSource) isWaiting() bool { return s.isNeeded && !s.hasFailure && s.result == nil }
+
 func (s *lossSource) next() *try {
-	if !s.isNeeded || s.hasFailure || s.result != nil {
+	if !s.isWaiting() {
 		return nil
 	}
 	s.result = &metrics.SeededLoss{Reason: "the shard of the control for losses ended without a result"}
