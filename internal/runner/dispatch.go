@@ -56,7 +56,7 @@ func (r *run) execute(ctx context.Context) error {
 		case <-changed:
 			check(r.fill(ctx))
 		case <-ticks:
-			room.awaitsControl = r.loss.isWaiting()
+			room.awaitsControl = r.loss != nil && r.loss.isWaiting()
 			if room.admits(r.running) {
 				r.launchNext(ctx, r.queue())
 			}
