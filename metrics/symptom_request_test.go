@@ -190,6 +190,18 @@ func TestNarrowingDecidesBetweenTheCandidatesOfAKill(t *testing.T) {
 	}
 }
 
+func TestRequestThatArrivesAfterItsOperationIsACandidate(t *testing.T) {
+	t.Parallel()
+	for delay, want := range map[time.Duration]int{0: 0, 500 * time.Millisecond: 1} {
+		b := newBank(true).run("credit").fail()
+		r := b.interrupt(history.FaultWindow{Fault: "partition", Nodes: []int{1}})
+		r.Response = history.ResponseOK
+		r.Sent += delay
+		r.Ended = r.Sent + time.Millisecond
+		diff(t, want, len(b.record().Failures()[0].Candidates))
+	}
+}
+
 func TestFailureWithoutARequestHasItsRole(t *testing.T) {
 	t.Parallel()
 	atAPI := newBank(true).fail().run("credit").kill(0)

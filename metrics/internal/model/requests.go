@@ -233,14 +233,19 @@ func (t *Traffic) Exposed(w history.FaultWindow, task Task) (all []*history.Requ
 	return all
 }
 
-// hasCompleted reports whether an operation has sent a request once, and its caller has lived to act on the response.
+// hasCompleted reports whether an operation has sent a request once, and its caller has lived to act on the response. The proxy may
+// pass a response on during a partition or a pause, although the caller gives up before that arrives.
 func (t *Traffic) hasCompleted(task Task, name string, w history.FaultWindow) bool {
 	sent := slices.DeleteFunc(slices.Clone(t.own[task.Key()]), func(r *history.Request) bool { return t.Name(r) != name })
-	if len(sent) != 1 || sent[0].Response != history.ResponseOK {
+	effect := t.effectOf(w)
+	if len(sent) != 1 || sent[0].Response != history.ResponseOK || lifeOf(sent[0]).meets(effect.From, effect.Until) {
 		return false
 	}
 	caller := sent[0].From
-	mayHaveLostCaller := slices.Contains(w.Nodes, caller) && harshness.EndsNodes(w) && sent[0].Sent <= t.effectOf(w).Until
+	if t.m.Roles.Of(caller).Serves && !task.overlaps(Interval{From: sent[0].Ended, Until: sent[0].Ended}) { // TCP has delivered it late
+		return false
+	}
+	mayHaveLostCaller := slices.Contains(w.Nodes, caller) && harshness.EndsNodes(w) && sent[0].Sent <= effect.Until
 	return !mayHaveLostCaller || t.m.Roles.Of(caller).Serves && len(task) == 1 && task[0].Outcome == history.OK
 }
 
