@@ -70,6 +70,7 @@ func (i Interruption) String() string {
 func (s Symptom) interruptedBy(i Interruption) Symptom {
 	s.Interruption = &i
 	s.Candidates = nil
+	s.Met = nil
 	s.Role = ""
 	s.PowerCut = nil
 	s.Writes = ""

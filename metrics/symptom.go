@@ -52,6 +52,8 @@ type Symptom struct {
 	// Interruption is set if it has been traced to a request. Otherwise it may have Candidates.
 	Interruption *Interruption `json:"interruption,omitempty"`
 	Candidates   []Candidates  `json:"candidates,omitempty"`
+	// Met has the requests of its failed operations that a fault has aimed at, if they do not explain all of those.
+	Met []string `json:"met,omitempty"`
 	// IsUnlinked means that its only faults have aimed at that request, but some of its failed operations have no link to it.
 	IsUnlinked bool `json:"unlinked,omitempty"`
 

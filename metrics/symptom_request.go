@@ -45,6 +45,8 @@ func traced(m *model.Model, s Symptom) []Symptom {
 	}
 	t := tracer{Traffic: model.NewTraffic(m), m: m, symptom: s, faults: faultsBefore(r, undated(s)), suspects: suspectsOf(r, s)}
 	tasks, areKnown := failedTasks(m, s)
+	s.Met = t.hitsOf(tasks)
+	t.symptom = s
 	if !areKnown || s.hasQuietRole() { // a stuck worker also fails the operations that no fault has met
 		return []Symptom{t.byFaults()}
 	}
@@ -58,6 +60,13 @@ func traced(m *model.Model, s Symptom) []Symptom {
 		s.IsUnlinked = true
 	}
 	return []Symptom{s}
+}
+
+// hitsOf returns the requests of some operations that a fault has aimed at.
+func (t tracer) hitsOf(tasks []model.Task) []string {
+	return t.names(slices.DeleteFunc(t.Interrupted(t.faults), func(r *history.Request) bool {
+		return r.Outcome == "" || !slices.ContainsFunc(tasks, func(task model.Task) bool { return t.IsOwn(r, task) })
+	}))
 }
 
 // isOneRound reports whether the only suspect has aimed at a request, while one operation ran alone.

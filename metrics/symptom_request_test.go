@@ -155,6 +155,7 @@ func TestEntryForARequestNeedsALinkFromEachFailedOperation(t *testing.T) {
 func TestEntryForUnlinkedOperationsNamesItsFault(t *testing.T) {
 	t.Parallel()
 	diff(t, []string{"It is broken, after drop_acks"}, problemsOf(newBank(true).run("credit").loseResponse().run("debit").fail().record()))
+	diff(t, []string{atCredit}, newBank(true).run("credit").loseResponse().fail().run("debit").fail().record().Failures()[0].Met)
 	b := newBank(true).run("credit").loseResponse().alone().run("debit").fail()
 	entries := metrics.Summarize(metrics.CampaignInfo{}, []metrics.Record{b.record()}).Failures[0].Entries
 	diff(t, []string{"drop_acks"}, entries[0].Faults)

@@ -55,6 +55,9 @@ func describeNeeds(needs []string) string {
 // Evidence returns the sentences that all reports have about the example of a failure, besides its reason.
 func Evidence(f metrics.Failure) []string {
 	var sentences []string
+	if f.Interruption == nil && len(f.Met) > 0 {
+		sentences = append(sentences, "some of these operations were hit at "+strings.Join(f.Met, ", "))
+	}
 	if f.Stall != nil {
 		sentences = append(sentences, f.Stall.Text)
 	}
