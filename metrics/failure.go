@@ -206,7 +206,7 @@ func (s Scope) clarity() int {
 	return countIf(s.Writes != "") + countIf(s.Role != "") + strings.Count(s.Request, "*")
 }
 
-// standsFor reports whether a key only adds to another one.
+// standsFor reports whether two keys are equal, except that the first has a more exact scope.
 func (k failureKey) standsFor(other failureKey) bool {
 	other.scope.Writes = cmp.Or(other.scope.Writes, k.scope.Writes)
 	other.scope.Role = cmp.Or(other.scope.Role, k.scope.Role)

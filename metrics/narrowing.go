@@ -30,15 +30,14 @@ func (n Narrowing) GuiltyAt(request string) (Interruption, bool) {
 	return Interruption{}, false
 }
 
-// IsOpen reports whether a request is neither guilty nor harmless yet.
-func (n Narrowing) IsOpen(request string) bool {
+// isOpen reports whether a request is neither guilty nor harmless yet.
+func (n Narrowing) isOpen(request string) bool {
 	_, isGuilty := n.GuiltyAt(request)
 	return !isGuilty && !slices.Contains(n.Harmless, request)
 }
 
-// Controls returns the faults that must be harmless at a calm moment before a symptom can be blamed on a request, by their kinds and
-// roles. A kill that loses old data may well interrupt a guilty request, too. So may any fault while the load alone does the harm, for
-// which an empty window stands.
+// Controls returns the trials that must pass before a symptom can be blamed on a request, by name. Each window is a fault to repeat at
+// a quiet moment, because a kill that loses old data may also interrupt a guilty request. An empty window means the load without a fault.
 func Controls(r Record, s Symptom) map[string]history.FaultWindow {
 	if !slices.ContainsFunc(s.Candidates, func(c Candidates) bool { return c.IsBlind }) {
 		return nil
@@ -93,7 +92,7 @@ func (n Narrowing) Decides(c Candidates) bool { return len(n.guiltyOf(c)) > 0 }
 
 func (n Narrowing) guiltyOf(c Candidates) (guilty []Interruption) {
 	for _, requests := range [][]string{c.Own, c.Requests} {
-		if len(guilty) > 0 || slices.ContainsFunc(requests, n.IsOpen) {
+		if len(guilty) > 0 || slices.ContainsFunc(requests, n.isOpen) {
 			break
 		}
 		for _, request := range requests {

@@ -9,7 +9,7 @@ import (
 	"chaosctl/metrics/internal/model"
 )
 
-// Candidates are the requests of which one may explain some of the failed operations of a symptom.
+// Candidates lists the requests that may have caused some of the failed operations of a symptom.
 type Candidates struct {
 	Requests []string `json:"requests"`
 	// Own has those of them that mention these operations, and were seen to be interrupted.
@@ -154,7 +154,7 @@ func (t tracer) byOperations(tasks []model.Task) (all []Symptom, areLinked bool)
 	return all, len(open.Candidates) <= maxCandidates
 }
 
-// isSurelyOf reports whether a hit without a key has met an operation: that was in flight, or it was the only work.
+// isSurelyOf reports whether a request without a key belongs to an operation, because that was in flight or ran alone.
 func (t tracer) isSurelyOf(hit *history.Request, task model.Task) bool {
 	w := t.faultAt(hit)
 	return slices.Contains(t.InFlight(hit), task[len(task)-1]) || w.Alone && !harshness.EndsNodes(w)

@@ -15,7 +15,7 @@ import (
 	"chaosctl/reports"
 )
 
-// requestFacts is what a campaign knows about the requests at which one signature appears.
+// requestFacts records, for one signature, which requests have caused the failure and which have passed.
 type requestFacts struct {
 	guilty   []metrics.Interruption
 	passed   map[reproducer.Try]bool    // without their operations and durations
@@ -23,7 +23,7 @@ type requestFacts struct {
 	cases    map[string]reproducer.Case // by guilty request, if a trial has found it
 }
 
-// newRequestFacts takes those of an earlier run of the campaign.
+// newRequestFacts restores the facts that a resumed campaign has stored.
 func newRequestFacts(stored metrics.Narrowing) *requestFacts {
 	f := &requestFacts{guilty: stored.Guilty, passed: map[reproducer.Try]bool{}, controls: map[string]bool{}, cases: map[string]reproducer.Case{}}
 	for _, request := range stored.Harmless {
@@ -44,7 +44,7 @@ func (f *requestFacts) isGuilty(request string) bool {
 
 // narrowing returns the facts for the records of the campaign.
 func (f *requestFacts) narrowing(known []metrics.KnownFailure) *metrics.Narrowing {
-	n := &metrics.Narrowing{Guilty: slices.Clone(f.guilty)}
+	n := &metrics.Narrowing{Guilty: slices.Clone(f.guilty), Known: known}
 	for t := range f.passed {
 		isUntried := func(outcome string) bool { return !f.passed[reproducer.Try{Request: t.Request, Outcome: outcome}] }
 		if !slices.ContainsFunc(reproducer.LossOutcomes(), isUntried) && !slices.Contains(n.Harmless, t.Request) {
@@ -58,11 +58,10 @@ func (f *requestFacts) narrowing(known []metrics.KnownFailure) *metrics.Narrowin
 	}
 	slices.Sort(n.Harmless)
 	slices.Sort(n.Calm)
-	n.Known = slices.DeleteFunc(slices.Clone(known), func(k metrics.KnownFailure) bool { return k.Request == "" })
 	return n
 }
 
-// learn takes any cycle, also of a trial.
+// learn adds the guilty and the passed requests of a cycle or a trial.
 func (f *requestFacts) learn(r metrics.Record, signature metrics.Signature) {
 	for _, s := range r.Symptoms {
 		if s.Signature == signature && s.Interruption != nil && !s.IsUnlinked && !f.isGuilty(s.Interruption.Request) {
@@ -83,8 +82,8 @@ func (f *requestFacts) learn(r metrics.Record, signature metrics.Signature) {
 
 // narrower runs the trials that decide between the candidates of a failure, unless earlier cycles have done that.
 //
-// Each candidate first loses its response, and then is lost itself, while its operation runs alone. If none is guilty then, the changes
-// among them get the outcome that is closest to the fault: a caller that was killed is killed just before their responses.
+// Each candidate first loses its response, and then is lost itself, while its operation runs alone. If none is guilty then, each gets the
+// outcome that is closest to the fault. After a kill, for example, its caller is killed just before the response.
 type narrower struct {
 	*comparer
 	*requestFacts
@@ -159,8 +158,8 @@ func (n *narrower) try(tries []reproducer.Try, operation string) (hasLearned boo
 	return len(n.guilty) > guilty || len(n.passed) > passed
 }
 
-// learnFromCaller takes a trial that has failed after the end of a caller, with no operation to show for it. Its request counts as guilty,
-// because a failure that relies on this also needs its control.
+// learnFromCaller marks a request as guilty if a trial has failed after killing its caller, although the invariant names no operation.
+// The kill alone could be the cause, but the control at a quiet moment checks that.
 func (n *narrower) learnFromCaller(r metrics.Record, s metrics.Symptom, tries []reproducer.Try) {
 	if len(s.Suspects) != 1 || len(s.Candidates) == 0 || s.Suspects[0] >= len(tries) || len(r.FaultWindows[s.Suspects[0]].Requests) == 0 {
 		return

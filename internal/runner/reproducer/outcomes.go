@@ -184,7 +184,7 @@ func (c Case) withOtherOutcomes(kinds []fault.Kind, request string) (all []Varia
 	return all
 }
 
-// retriesHit outlasts the few retries of half a fix.
+// retriesHit is the number of hits in a row, which also reaches the retries of a caller.
 const retriesHit = "4"
 
 // faultAt returns the text of the last fault at a request with its roles, or else at any request. It returns "" if there is none.

@@ -188,7 +188,7 @@ func (tb *table) next(accepts func(*target) bool) *target {
 			return t
 		}
 	}
-	// Its proof takes over a minute of waiting, whatever it costs.
+	// A missing timeout takes over a minute to prove, so silent faults begin before cheaper ones.
 	if t := tb.root.choose(func(t *target) bool { return t.isSilent && t.urgency() == profiling && accepts(t) }); t != nil {
 		return t
 	}

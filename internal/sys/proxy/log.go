@@ -27,8 +27,6 @@ type Logged struct {
 	Ended    time.Time // with its response or its connection; zero before that
 	Response string    // as in history.Request
 	Outcome  Outcome   // that a rule has given it
-
-	isOneWay bool
 }
 
 func (l *Logged) isUndisturbed() bool { return l.Outcome == "" && l.Response == history.ResponseOK }
@@ -71,14 +69,14 @@ func (c *conn) logRequests(next chunk) {
 }
 
 func (c *conn) logRequest(q *request) {
-	l := &Logged{Link: c.link, Name: q.Name, IsRead: q.IsRead, Sent: q.arrived, isOneWay: q.IsOneWay}
+	l := &Logged{Link: c.link, Name: q.Name, IsRead: q.IsRead, Sent: q.arrived}
 	if c.lastChange != nil && strings.Contains(q.Name, " after ") { // a commit is named after the last write
 		l.Keys = c.lastChange.Keys
 	}
 	if !q.IsRead {
 		c.lastChange = l
 	}
-	if l.isOneWay {
+	if q.IsOneWay {
 		l.Ended = l.Sent
 		l.Response = history.ResponseOK
 	} else {

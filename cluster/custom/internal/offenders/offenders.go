@@ -1,8 +1,8 @@
 // Package offenders finds the operations because of which the condition of an invariant is false.
 //
-// It needs no knowledge of the condition. Take `[$acked[].key] - . == []`, with the operations a, b and c, and the response [a, c]. With
-// all that belongs to a left in the response and in $acked, and nothing else, the condition is true. So it is for c, but not for b. It is
-// also true once b is removed, so b is the only offender. A condition on a sum, or on pairs of operations, fails these checks, and
+// It needs no knowledge of the condition. Take `[$acked[].key] - . == []`, with the operations a, b and c, and the response [a, c]. Keep
+// only a in the response and in $acked, and the condition is true. The same goes for c, but not for b. The condition is also true once b
+// is removed, so b is the only offender. A condition on a sum, or on pairs of operations, fails these checks, and
 // has no known offenders.
 package offenders
 

@@ -45,7 +45,8 @@ func (c condition) input(got Response, call Call) (in offenders.Input, err error
 	return in, err
 }
 
-// holdsFor is check for a part of a response. Its errors are not those of the description, so nobody hears of them.
+// holdsFor evaluates the condition on a part of a response. An error counts as false and is not reported, because removing items may
+// have caused it.
 func (c condition) holdsFor(ctx context.Context, got Response, in offenders.Input) bool {
 	lists := map[string]string{}
 	for name, list := range in.Lists {
