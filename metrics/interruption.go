@@ -71,6 +71,7 @@ func (s Symptom) interruptedBy(i Interruption) Symptom {
 	s.Interruption = &i
 	s.Candidates = nil
 	s.Met = nil
+	s.Awaited = nil
 	s.Role = ""
 	s.PowerCut = nil
 	s.Writes = ""

@@ -52,8 +52,10 @@ type Symptom struct {
 	// Interruption is set if it has been traced to a request. Otherwise it may have Candidates.
 	Interruption *Interruption `json:"interruption,omitempty"`
 	Candidates   []Candidates  `json:"candidates,omitempty"`
-	// Met has the requests of its failed operations that a fault has aimed at, if they do not explain all of those.
+	// Met has the requests of its failed operations that a fault has interrupted, if none is shown to be guilty.
 	Met []string `json:"met,omitempty"`
+	// Awaited has the requests for whose responses a role that hangs still waits, if none is shown to be guilty.
+	Awaited []string `json:"awaited,omitempty"`
 	// IsUnlinked means that its only faults have aimed at that request, but some of its failed operations have no link to it.
 	IsUnlinked bool `json:"unlinked,omitempty"`
 

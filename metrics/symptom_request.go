@@ -47,6 +47,9 @@ func traced(m *model.Model, s Symptom) []Symptom {
 	tasks, areKnown := failedTasks(m, s)
 	s.Met = t.hitsOf(tasks)
 	t.symptom = s
+	if awaited := t.awaited(tasks); len(awaited) > 0 {
+		return []Symptom{t.byWaits(awaited)}
+	}
 	if !areKnown || s.hasQuietRole() { // a stuck worker also fails the operations that no fault has met
 		return []Symptom{t.byFaults()}
 	}
@@ -62,10 +65,10 @@ func traced(m *model.Model, s Symptom) []Symptom {
 	return []Symptom{s}
 }
 
-// hitsOf returns the requests of some operations that a fault has aimed at.
+// hitsOf returns the requests of some operations that a fault has interrupted.
 func (t tracer) hitsOf(tasks []model.Task) []string {
 	return t.names(slices.DeleteFunc(t.Interrupted(t.faults), func(r *history.Request) bool {
-		return r.Outcome == "" || !slices.ContainsFunc(tasks, func(task model.Task) bool { return t.IsOwn(r, task) })
+		return !slices.ContainsFunc(tasks, func(task model.Task) bool { return t.IsOwn(r, task) })
 	}))
 }
 
@@ -90,8 +93,7 @@ func failedTasks(m *model.Model, s Symptom) (_ []model.Task, areKnown bool) {
 
 // roleOf returns the role whose processes or disks all suspects have hit, or "". A message of the service says more than that.
 func roleOf(m *model.Model, s Symptom, suspects []history.FaultWindow) (role string) {
-	hasOneRole := !slices.ContainsFunc(m.Roles, func(r history.Role) bool { return !r.CanReplace(m.Roles[0]) })
-	if hasOneRole || isCrash(s) || s.Message != "" && !genericError.MatchString(s.Message) {
+	if !m.Roles.AreDifferent() || isCrash(s) || s.Message != "" && !genericError.MatchString(s.Message) {
 		return ""
 	}
 	for _, w := range suspects {

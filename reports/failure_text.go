@@ -58,6 +58,9 @@ func Evidence(f metrics.Failure) []string {
 	if f.Interruption == nil && len(f.Met) > 0 {
 		sentences = append(sentences, "some of these operations were hit at "+strings.Join(f.Met, ", "))
 	}
+	if f.Interruption == nil && len(f.Awaited) > 0 {
+		sentences = append(sentences, "still without a response or a timeout: "+strings.Join(f.Awaited, ", "))
+	}
 	if f.Stall != nil {
 		sentences = append(sentences, f.Stall.Text)
 	}

@@ -98,8 +98,8 @@ func (r result) describeSchedule(f metrics.Failure) []string {
 	if f.Cause.Schedule != "" {
 		return []string{r.style.Brief(f.Cause.Schedule), listOf(pointPrefix(f.Cause.Schedule), f.Cause.Points)}
 	}
-	if f.Excerpt != "" && f.Interruption != nil && f.Interruption.Fault != "" {
-		return []string{"a chain with " + r.style.Brief(f.Interruption.Fault)}
+	if f.Interruption != nil && f.Interruption.Fault != "" && (f.Excerpt != "" || strings.Contains(f.Schedule, " and ")) {
+		return []string{r.style.Brief(f.Interruption.Fault) + ", among other faults"}
 	}
 	if rounds, part, isLong := strings.Cut(f.Excerpt, ": "); isLong { // most of its points belong to other rounds
 		return []string{rounds + ": " + r.style.Brief(part)}

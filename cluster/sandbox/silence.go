@@ -220,6 +220,20 @@ func (s silencer) drop(ctx context.Context, from, to int) (int, error) {
 	return countAccepted(sockets, client.address, pairs), err
 }
 
+// OpenPorts implements silence.Silencer.
+func (s silencer) OpenPorts(ctx context.Context, from, to int) ([]uint16, error) {
+	unlock, err := s.lock(from, to)
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
+	sockets, err := s.socketsAt(ctx, from)
+	sockets = slices.DeleteFunc(sockets, func(socket *netlink.Socket) bool {
+		return socket.State != netlink.TCP_ESTABLISHED && socket.State != netlink.TCP_LISTEN
+	})
+	return each.Map(outgoing(sockets, s.network.nodes[to].address), func(p portPair) uint16 { return p.client }), err
+}
+
 func matchPackets(source net.IP, sourcePort, destinationPort uint16) string {
 	return fmt.Sprintf("-s %v -p tcp --sport %d --dport %d", source, sourcePort, destinationPort)
 }

@@ -17,6 +17,8 @@ type Request struct {
 	Response string `json:"response,omitempty"`
 	// Outcome is as in RequestHit, if a fault has aimed at the request.
 	Outcome string `json:"outcome,omitempty"`
+	// IsAwaited means that its caller had waited for half the recovery limit when the cycle ended, and still kept the connection open.
+	IsAwaited bool `json:"awaited,omitempty"`
 }
 
 // RequestName returns the name of a request between two nodes with their roles, as in "api → db: BEGIN".

@@ -179,3 +179,8 @@ func recoveryDeadline(h *History, w FaultWindow, user int) time.Duration {
 func (r Restart) followsPolicy(exits []Exit) bool {
 	return r.BySupervisor && slices.ContainsFunc(exits, func(e Exit) bool { return e.Node == r.Node && e.Supervised })
 }
+
+// AreDifferent reports whether some role cannot replace another one, as in an application with a database.
+func (r Roles) AreDifferent() bool {
+	return slices.ContainsFunc(r, func(role Role) bool { return !role.CanReplace(r[0]) })
+}

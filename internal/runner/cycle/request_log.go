@@ -9,6 +9,7 @@ import (
 	"chaosctl/internal/runner/profiler"
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/sys/proxy"
+	"chaosctl/internal/sys/silence"
 	"chaosctl/metrics/history"
 )
 
@@ -18,23 +19,20 @@ type requestLog struct {
 	rec   *recorder
 	nodes *nodeSet
 
-	proxy  *proxy.Proxy // nil if the cluster has none
-	logged []proxy.Logged
+	proxy     *proxy.Proxy // nil if the cluster has none
+	logged    []proxy.Logged
+	isAwaited map[int]bool // by the position in logged
 }
 
 // prepare gives a new cluster a proxy, also if no fault needs one. Without it, a failure is only named less exactly.
 func (l *requestLog) prepare(ctx context.Context) {
 	p := l.plan
-	if !p.logsRequests || !hasDifferentRoles(p.roles) || profiler.Obstacle(p.place) != "" {
+	if !p.logsRequests || !p.roles.AreDifferent() || profiler.Obstacle(p.place) != "" {
 		return
 	}
 	if !slices.ContainsFunc(append([]schedule.Schedule{p.schedule}, p.later...), selectsPorts) {
 		_, _ = l.nodes.harness.Proxy(ctx)
 	}
-}
-
-func hasDifferentRoles(roles history.Roles) bool {
-	return slices.ContainsFunc(roles, func(r history.Role) bool { return !r.CanReplace(roles[0]) })
 }
 
 // selectsPorts reports whether a fault may have a proxy for its own ports, so that all other connections stay direct.
@@ -43,7 +41,7 @@ func selectsPorts(s schedule.Schedule) bool {
 }
 
 func (l *requestLog) begin(ctx context.Context) {
-	if hasDifferentRoles(l.plan.roles) {
+	if l.plan.roles.AreDifferent() {
 		l.proxy = l.nodes.harness.RunningProxy(ctx)
 	}
 	if l.proxy != nil {
@@ -52,9 +50,29 @@ func (l *requestLog) begin(ctx context.Context) {
 }
 
 // end precedes the stop of the nodes, which would cut their requests short.
-func (l *requestLog) end() {
+func (l *requestLog) end(ctx context.Context) {
 	if l.proxy != nil {
 		l.logged = l.proxy.EndLog()
+		l.findAwaited(ctx)
+	}
+}
+
+// findAwaited asks the kernel of each caller, because the proxy does not see a caller close a silent connection.
+func (l *requestLog) findAwaited(ctx context.Context) {
+	silencer := silence.Of(l.plan.lab.Network())
+	if silencer == nil {
+		return
+	}
+	l.isAwaited = map[int]bool{}
+	openPorts := map[proxy.Link][]uint16{}
+	for i, r := range l.logged {
+		if !r.Ended.IsZero() || time.Since(r.Sent) < l.plan.settings.recoveryLimit()/2 {
+			continue
+		}
+		if _, isListed := openPorts[r.Link]; !isListed {
+			openPorts[r.Link], _ = silencer.OpenPorts(ctx, r.From, r.To) // without them, a hang is only named less exactly
+		}
+		l.isAwaited[i] = slices.Contains(openPorts[r.Link], r.Port)
 	}
 }
 
@@ -67,7 +85,7 @@ func (l *requestLog) requests() (all []history.Request) {
 		}
 		return max(0, at.Sub(l.rec.started))
 	}
-	for _, r := range l.logged {
+	for i, r := range l.logged {
 		from := roles.Of(r.From)
 		isBetweenReplicas := from.CanReplace(roles.Of(r.To))
 		if isBetweenReplicas || l.plan.redactor.Text(r.Name) != r.Name {
@@ -75,7 +93,7 @@ func (l *requestLog) requests() (all []history.Request) {
 		}
 		all = append(all, history.Request{
 			From: r.From, To: r.To, Name: r.Name, IsRead: r.IsRead, Keys: r.Keys,
-			Sent: offset(r.Sent), Ended: offset(r.Ended), Response: r.Response, Outcome: string(r.Outcome),
+			Sent: offset(r.Sent), Ended: offset(r.Ended), Response: r.Response, Outcome: string(r.Outcome), IsAwaited: l.isAwaited[i],
 		})
 	}
 	return all

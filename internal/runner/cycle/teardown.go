@@ -41,7 +41,7 @@ func (c *cycle) stopNodes(ctx context.Context) {
 // stopAndJudge is stopCluster for a cycle that gets a result. If that is a failure, it keeps the evidence that only a failure needs.
 // The folder for the data may be empty. The function explainRefusals runs once the lab is free.
 func (c *cycle) stopAndJudge(ctx context.Context, dataDir string, explainRefusals func(context.Context, *cycle)) Result {
-	c.requests.end()
+	c.requests.end(ctx)
 	c.stopNodes(ctx)
 	checkLab(c.plan.lab, c.rec)
 	h := &c.rec.history

@@ -16,8 +16,7 @@ import (
 // WatchRequests records the requests between different roles, if the nodes have yet to start. A decoder must see a whole connection.
 func (p *Profiler) WatchRequests(ctx context.Context, intercept func(context.Context) (*proxy.Proxy, error)) {
 	roles := p.nodes[0].Config().Roles
-	hasDifferentRoles := slices.ContainsFunc(roles, func(r history.Role) bool { return !r.CanReplace(roles[0]) })
-	if !hasDifferentRoles || p.nodes[0].Running() {
+	if !roles.AreDifferent() || p.nodes[0].Running() {
 		return
 	}
 	var err error

@@ -1,6 +1,7 @@
 package proxy
 
 import (
+	"net"
 	"slices"
 	"strings"
 	"time"
@@ -20,6 +21,7 @@ const (
 // Logged is a request in the log of a proxy. Proxy.mu guards those that the proxy still holds.
 type Logged struct {
 	Link
+	Port     uint16 // from which the caller has connected
 	Name     string
 	IsRead   bool
 	Keys     []string // of the operations that it mentions
@@ -69,7 +71,7 @@ func (c *conn) logRequests(next chunk) {
 }
 
 func (c *conn) logRequest(q *request) {
-	l := &Logged{Link: c.link, Name: q.Name, IsRead: q.IsRead, Sent: q.arrived}
+	l := &Logged{Link: c.link, Port: c.callerPort(), Name: q.Name, IsRead: q.IsRead, Sent: q.arrived}
 	if c.lastChange != nil && strings.Contains(q.Name, " after ") { // a commit is named after the last write
 		l.Keys = c.lastChange.Keys
 	}
@@ -86,6 +88,8 @@ func (c *conn) logRequest(q *request) {
 	c.lastLogged = l
 	c.proxy.addToLog(l)
 }
+
+func (c *conn) callerPort() uint16 { return c.client.RemoteAddr().(*net.TCPAddr).AddrPort().Port() }
 
 // addKeys takes a part of the last request.
 func (c *conn) addKeys(data []byte) {
@@ -160,7 +164,12 @@ func (h *hit) logOutcome(outcome Outcome) {
 		return
 	}
 	if q.logged == nil {
-		q.logged = &Logged{Link: h.conn.link, Name: q.Name, Sent: q.arrived, Ended: time.Now()}
+		q.logged = &Logged{Link: h.conn.link, Port: h.conn.callerPort(), Name: q.Name, Sent: q.arrived}
+		if outcome == ResponseSilent {
+			h.conn.unended = append(h.conn.unended, q.logged)
+		} else {
+			q.logged.Ended = time.Now()
+		}
 		h.conn.proxy.addToLog(q.logged)
 	}
 	q.logged.Outcome = outcome

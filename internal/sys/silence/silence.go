@@ -17,6 +17,10 @@ type Silencer interface {
 	// Drop loses all further packets of the connections that one node has opened to another, and returns their number.
 	Drop(ctx context.Context, from, to int) (int, error)
 
+	// OpenPorts returns the local ports of the connections that one node has opened to another, and has not closed. Only they show
+	// whether a caller has given up a silent connection.
+	OpenPorts(ctx context.Context, from, to int) ([]uint16, error)
+
 	// Reset undoes everything. Call it after the nodes have ended.
 	Reset(ctx context.Context) error
 }
