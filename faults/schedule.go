@@ -52,6 +52,8 @@ type Options struct {
 	Allowance time.Duration
 	// Burst is the number of changes with which each round begins.
 	Burst int
+	// Work is the time that each acknowledged change adds to the wait for the invariants that hold eventually.
+	Work time.Duration
 }
 
 // String returns the options in the syntax of a schedule, or "" if there are none.

@@ -75,6 +75,7 @@ func (s *lossSource) next() *try {
 	if s.plan.isSearch() && s.plan.Search.Surveys { // it has fitted these to the service
 		shard.LossClients = min(s.options.Clients, s.plan.Concurrency)
 		shard.LossAllowance = s.options.Allowance
+		shard.LossWork = s.options.Work
 	}
 	return &try{Shard: shard}
 }

@@ -25,10 +25,11 @@ type Shard struct {
 	First    int      `json:"first"` // cycle numbers, from 1
 	Last     int      `json:"last"`
 	SeedLoss bool     `json:"seed_loss,omitempty"` // run no cycle; only check that a seeded loss is found
-	// LossWorkload, LossClients and LossAllowance replace the options of the schedule in that check.
+	// LossWorkload, LossClients, LossAllowance and LossWork replace the options of the schedule in that check.
 	LossWorkload  string        `json:"loss_workload,omitempty"`
 	LossClients   int           `json:"loss_clients,omitempty"`
 	LossAllowance time.Duration `json:"loss_allowance,omitempty"`
+	LossWork      time.Duration `json:"loss_work,omitempty"`
 	// Until is the time after which no cycle but the first begins; zero for no limit.
 	Until time.Time `json:"until,omitzero"`
 	// Paths replaces the paths of the campaign by those of a worker's copies.
@@ -89,6 +90,7 @@ func (s Shard) runnerOf(number int) *cycle.Runner {
 	planned.Workload = cmp.Or(s.LossWorkload, planned.Workload)
 	planned.Clients = cmp.Or(s.LossClients, planned.Clients)
 	planned.Allowance = cmp.Or(s.LossAllowance, planned.Allowance)
+	planned.Work = cmp.Or(s.LossWork, planned.Work)
 	r := s.plan.runner(planned)
 	r.Generated = s.Generated != nil
 	r.Disk = s.Disk

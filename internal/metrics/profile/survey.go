@@ -8,11 +8,16 @@ import (
 // SlowStart is the default limit of a recovery. A start that takes longer can keep the processors from another cluster for all that time.
 const SlowStart = 5 * time.Second
 
+// WorkMargin multiplies Survey.WorkUS to give the time that workers get for each change.
+const WorkMargin = 2
+
 // Survey holds the measurements of a service without faults, with which a search opens.
 type Survey struct {
 	StartMS    int64       `json:"start_ms"`          // of a new cluster, with its init and setup
 	Clients    int         `json:"clients,omitempty"` // that it serves without a long queue; 0 if that was not measured
 	Operations []Operation `json:"operations,omitempty"`
+	// WorkUS is the time that workers need for each change of a backlog. It is 0 if the invariants show no work after a response.
+	WorkUS int64 `json:"work_us,omitempty"`
 	// Deferred are the requests that follow some operation within a second, although no invariant waits for them.
 	Deferred []CausedRequest `json:"deferred,omitempty"`
 

@@ -66,6 +66,9 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 				return progress{next: at.next}, nil
 			}
 		}
+		if at.isRushed && !c.work.awaitBacklog(ctx) {
+			return progress{next: at.next}, nil
+		}
 		isServing := c.beginRound(ctx, bursts, at.next, earlierWindows)
 		if at.isRushed && !isServing { // another restart could end the outage before the liveness check has proven it
 			return c.afterOutage(at), nil

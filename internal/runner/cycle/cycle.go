@@ -61,7 +61,7 @@ func newCycle(p *plan, d *deployment, past *pastCycles) *cycle {
 	c.warmer = &warmer{plan: p, rec: rec, nodes: nodes, load: c.load, observer: c.observer, usage: c.usage, past: past}
 	duty := &dutyTracker{rec: rec, nodes: nodes, active: map[string]fault.Injection{}}
 	c.liveness = &livenessChecker{plan: p, rec: rec, nodes: nodes, load: c.load, observer: c.observer, duty: duty, past: past, isAttached: isAttached}
-	c.audit = newAudit(p, rec, nodes)
+	c.audit = newAudit(p, rec, nodes, c.load)
 	c.work = &workChecker{plan: p, rec: rec, nodes: nodes, load: c.load, duty: duty, liveness: c.liveness, audit: c.audit}
 	c.guard = &restartGuard{plan: p, rec: rec, duty: duty, liveness: c.liveness, work: c.work}
 	c.faults = &faultRunner{

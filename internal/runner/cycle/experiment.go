@@ -57,7 +57,7 @@ func (r *Runner) RunExperiment(ctx context.Context, number int, e Experiment) Re
 		r.experiment = nil
 	}()
 	r.experiment = &e
-	r.Schedule = schedule.Schedule{Name: "control", Rounds: make([]schedule.Round, e.loads())}
+	r.Schedule = schedule.Schedule{Name: "control", Rounds: make([]schedule.Round, e.loads()), Options: schedule.Options{Work: planned.Work}}
 	r.Settings.Writes = cmp.Or(e.Operations, operationsPerLoad) * e.loads()
 	r.Settings.Guarantees.Bounded = false // so few operations show no leak
 	return r.Run(ctx, number, 1)

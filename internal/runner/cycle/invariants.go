@@ -51,15 +51,16 @@ type audit struct {
 	rec     *recorder
 	nodes   *nodeSet
 	auditor Auditor // nil if the system has no invariants
+	backlog *workBacklog
 
 	cancel   context.CancelFunc // ends the watchers; nil before begin
 	watchers *sync.WaitGroup
 	isFinal  atomic.Bool
 }
 
-func newAudit(p *plan, rec *recorder, nodes *nodeSet) *audit {
+func newAudit(p *plan, rec *recorder, nodes *nodeSet, load *loadDriver) *audit {
 	auditor, _ := p.server.(Auditor)
-	return &audit{plan: p, rec: rec, nodes: nodes, auditor: auditor}
+	return &audit{plan: p, rec: rec, nodes: nodes, auditor: auditor, backlog: &workBacklog{load: load, perChange: p.schedule.Work}}
 }
 
 // evaluateFunc evaluates one invariant at one node, and records the result.
@@ -128,20 +129,23 @@ func (a *audit) finish(ctx context.Context, isInOutage bool) error {
 	a.rec.updateExcused()
 	a.isFinal.Store(true)
 	a.plan.expireLogins()
-	a.evaluateUntil(ctx, holdsEventually, func(e history.Evaluation) bool {
+	limit := a.plan.settings.recoveryLimit()
+	a.evaluateUntil(ctx, holdsEventually, limit+a.backlog.allowance(), func(e history.Evaluation) bool {
 		hasFailed := e.Error != "" || e.Missing != nil && e.Missing.Unanswered == e.Missing.Count
 		return e.Holds || e.Waited > 0 || e.CaughtUp || isInOutage && (hasFailed || a.plan.isOverdue())
 	})
 	a.stop()
-	a.evaluateUntil(ctx, holdsAlways, func(e history.Evaluation) bool { return e.Error == "" || isInOutage })
+	a.evaluateUntil(ctx, holdsAlways, limit, func(e history.Evaluation) bool { return e.Error == "" || isInOutage })
 	return a.nodes.checkExits()
 }
 
-// evaluateUntil repeats the selected invariants at each node until they are decided, at most for the recovery limit.
-func (a *audit) evaluateUntil(ctx context.Context, selects func(history.Invariant) bool, isDecided func(history.Evaluation) bool) {
+// evaluateUntil repeats the selected invariants at each node until they are decided, at most for a limit.
+func (a *audit) evaluateUntil(
+	ctx context.Context, selects func(history.Invariant) bool, limit time.Duration, isDecided func(history.Evaluation) bool,
+) {
 	a.startEach(ctx, selects, func(evaluate evaluateFunc) {
 		e := evaluate()
-		deadline := e.Began + a.plan.settings.recoveryLimit()
+		deadline := e.Began + limit
 		isOpen := func() bool { return !isDecided(e) && e.Problem == "" && e.Began < deadline && !a.hasNoticedLoss() }
 		for isOpen() && a.nodes.checkExits() == nil && wait.Sleep(ctx, pauseAfter(e)) {
 			e = evaluate()

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/runner/clients"
 	"chaosctl/internal/runner/liveness"
 	"chaosctl/internal/sys/wait"
@@ -92,6 +93,9 @@ func (l *livenessChecker) config(namespace string) liveness.Config {
 }
 
 func (l *livenessChecker) takesSample() bool {
+	if l.plan.observes == profile.Operations { // the survey has just repeated each operation, and all other cycles wait for it
+		return false
+	}
 	return !l.past.hasFinished || l.rec.elapsed() > shortCycle
 }
 

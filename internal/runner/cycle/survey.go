@@ -31,6 +31,8 @@ type surveyor struct {
 	load    *loadDriver
 	work    *workChecker
 	profile *profileRecorder
+
+	pace workPace
 }
 
 func (s *surveyor) run(ctx context.Context, bursts *clients.Bursts) {
@@ -54,6 +56,7 @@ func (s *surveyor) run(ctx context.Context, bursts *clients.Bursts) {
 		period.Responded = s.profile.mark()
 		responded := s.rec.elapsed()
 		s.work.awaitJudged(ctx)
+		s.pace.addAlone(runs, s.work.lag)
 		period.Ended = s.profile.mark()
 		periods = append(periods, period)
 		survey.Operations = append(survey.Operations, profile.Operation{
@@ -67,6 +70,8 @@ func (s *surveyor) run(ctx context.Context, bursts *clients.Bursts) {
 		whole.Ended = s.profile.mark()
 	}
 	survey.Clients = s.capacity(ctx, slowest)
+	s.measureWork(ctx)
+	survey.WorkUS = s.pace.perChange.Microseconds()
 	for i, period := range periods { // only now, because the names of requests get more general with each one
 		survey.Operations[i].Requests = s.profile.causedIn(period)
 	}
@@ -92,7 +97,7 @@ func (s *surveyor) capacity(ctx context.Context, latency time.Duration) int {
 	served := min(1, s.plan.mostClients)
 	for served < s.plan.mostClients && ctx.Err() == nil {
 		more := min(2*served, s.plan.mostClients)
-		if !s.serves(ctx, more, latency) {
+		if !s.workersCanTake(ctx, more) || !s.serves(ctx, more, latency) {
 			break
 		}
 		served = more
@@ -102,9 +107,9 @@ func (s *surveyor) capacity(ctx context.Context, latency time.Duration) int {
 
 // serves gives some clients a second try if they were slow, because the new ones among them have had to log in.
 func (s *surveyor) serves(ctx context.Context, clients int, latency time.Duration) bool {
-	longest, isServed := s.load.clients.SendTogether(ctx, clients)
+	longest, isServed := s.sendTogether(ctx, clients)
 	if isServed && longest-latency > maxQueueing {
-		longest, isServed = s.load.clients.SendTogether(ctx, clients)
+		longest, isServed = s.sendTogether(ctx, clients)
 	}
 	return isServed && longest-latency <= maxQueueing
 }

@@ -31,6 +31,7 @@ type workChecker struct {
 	audit    *audit
 
 	freshFrom time.Duration // earlier operations have been read back
+	lag       time.Duration // of the last wait, until the evaluation that has held; 0 if the first one did
 }
 
 // pendingInvariant is an invariant that has yet to hold at one node.
@@ -83,6 +84,12 @@ func (w *workChecker) awaitJudged(ctx context.Context) bool {
 	return w.awaitAll(ctx, pending, w.plan.settings.recoveryLimit())
 }
 
+// awaitBacklog keeps the rounds of a chain from piling up more work than the last wait has time for. It reports false if that is not done.
+func (w *workChecker) awaitBacklog(ctx context.Context) bool {
+	const largest = maxBacklogTime / 6
+	return w.audit.backlog.allowance() < largest || w.awaitJudged(ctx)
+}
+
 // pending leaves out the invariants that are overdue already. One that has never held may need more load, as "over 50 orders are paid"
 // does. Drivers cannot pause, but their requests are not read back either.
 func (w *workChecker) pending(hasLoadBegun bool) (all []*pendingInvariant) {
@@ -107,9 +114,11 @@ func (w *workChecker) awaitAll(ctx context.Context, pending []*pendingInvariant,
 	w.liveness.monitor.Suspend(ctx)
 	direct := clients.Direct{Load: w.load.clients}
 	began := w.rec.elapsed()
+	changes := w.audit.backlog.changes()
+	patience += w.audit.backlog.allowance()
 	idleFrom := history.Unbounded
-	for {
-		now := w.rec.elapsed()
+	for now := began; ; now = w.rec.elapsed() {
+		w.lag = now - began
 		if !w.evaluate(ctx, pending, w.rec.started.Add(w.freshFrom)) {
 			return false
 		}
@@ -117,6 +126,7 @@ func (w *workChecker) awaitAll(ctx context.Context, pending []*pendingInvariant,
 		switch {
 		case len(pending) == 0:
 			w.freshFrom = began
+			w.audit.backlog.done.Store(changes)
 			return true
 		case now-idleFrom >= patience:
 			return w.giveUp(ctx, pending, idleFrom)

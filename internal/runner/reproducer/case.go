@@ -27,7 +27,7 @@ type Case struct {
 	Record          time.Duration
 	IncludeStart    bool
 	Errors          bool
-	Allowance       time.Duration
+	Allowance, Work time.Duration
 	Rounds          []schedule.Round // none is empty, and each has a start for every fault
 
 	// Before are the cycles that the cluster needs first. Their own Nodes, Quorum and Before are ignored.
@@ -40,7 +40,7 @@ func NewCase(s schedule.Schedule, campaign cycle.Settings) Case {
 	return Case{
 		Nodes: own.Nodes, Quorum: own.Quorum,
 		Writes: own.Writes, Clients: min(own.Concurrency, own.Writes), Workload: own.Workload,
-		Watch: s.Watch, Load: s.Load, Allowance: s.Allowance, Burst: s.Burst, Rounds: s.Rounds,
+		Watch: s.Watch, Load: s.Load, Allowance: s.Allowance, Work: s.Work, Burst: s.Burst, Rounds: s.Rounds,
 		CrashPoints: s.CrashPoints, Record: s.Record, IncludeStart: s.IncludeStart, Errors: s.Errors,
 	}.Clone()
 }
@@ -85,7 +85,7 @@ func (c Case) Replacing(replace func(position int, f fault.Fault) fault.Fault) C
 // Schedule returns the schedule without the settings that flags can express.
 func (c Case) Schedule() schedule.Schedule {
 	s := schedule.Schedule{Rounds: c.Rounds, Options: schedule.Options{
-		Watch: c.Watch, Load: c.Load, Allowance: c.Allowance, Burst: c.Burst,
+		Watch: c.Watch, Load: c.Load, Allowance: c.Allowance, Work: c.Work, Burst: c.Burst,
 		CrashPoints: c.CrashPoints, Record: c.Record, IncludeStart: c.IncludeStart, Errors: c.Errors,
 	}}
 	if len(s.Rounds) == 0 {

@@ -97,7 +97,9 @@ func (c Case) Trying(kinds []fault.Kind, tries []Try, operation string, lasted t
 	if operation == "" {
 		operation = schedule.AnyOperation
 	}
-	chain := Case{Nodes: c.Nodes, Quorum: c.Quorum, Writes: c.Writes, Clients: 1, Burst: 1, Workload: c.Workload, Allowance: c.Allowance}
+	chain := Case{
+		Nodes: c.Nodes, Quorum: c.Quorum, Writes: c.Writes, Clients: 1, Burst: 1, Workload: c.Workload, Allowance: c.Allowance, Work: c.Work,
+	}
 	for _, t := range tries {
 		o := outcomes()[slices.IndexFunc(outcomes(), func(o outcome) bool { return o.name == t.Outcome })]
 		duration := quickOutcome

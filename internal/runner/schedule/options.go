@@ -34,6 +34,8 @@ type Options struct {
 	Allowance time.Duration
 	// Burst is the number of changes with which each round begins. The clients send few requests between bursts.
 	Burst int
+	// Work is the time that each acknowledged change adds to the wait for the invariants that hold eventually.
+	Work time.Duration
 }
 
 // AllCrashPoints is the value of Options.CrashPoints that checks every point of the recording, however long that takes.
@@ -64,6 +66,7 @@ func OptionsSpec() fault.Spec {
 		{Name: "include_start", Range: "true or false", Help: "with crash_points: also cut the power during the first start"},
 		{Name: "errors", Range: "true or false", Help: "with crash_points: also make each distinct call fail once"},
 		{Name: "allowance", Range: "a duration up to 10m", Help: "more time to recover, in addition to --max-recovery and --settle-timeout"},
+		{Name: "work", Range: "a duration up to 10m", Help: "more time for workers, for each change in their backlog; at most a minute in all"},
 	}}
 }
 
@@ -126,6 +129,9 @@ func readOptions(p *fault.Params) Options {
 	if p.Text("allowance") != "" {
 		o.Allowance = p.Duration("allowance")
 	}
+	if p.Text("work") != "" {
+		o.Work = p.Duration("work")
+	}
 	return o
 }
 
@@ -158,6 +164,7 @@ func (o Options) String() string {
 	add("include_start", o.IncludeStart, o.IncludeStart)
 	add("errors", o.Errors, o.Errors)
 	add("allowance", o.Allowance, o.Allowance > 0)
+	add("work", o.Work, o.Work > 0)
 	if len(set) == 0 {
 		return ""
 	}

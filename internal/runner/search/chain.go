@@ -56,6 +56,7 @@ func writeChain(s *service, first *target, avoided avoidance, remaining time.Dur
 	if isUrgent { // a short chain would delay the first tries
 		length = max(length, s.tuning.BreadthLength)
 	}
+	length = min(length, s.mostRounds(c.options.Burst))
 	if first.isSolo { // it checks for damage after each round
 		length = maxSweepRounds
 	}
@@ -186,6 +187,9 @@ func (c *chain) setLoad(first *target, rounds int) {
 	}
 	if first.isSolo && c.FitsClients {
 		o.Clients = 1
+	}
+	if o.Burst == 0 && !c.KeepsWrites && 0 < c.fit.burst && c.fit.burst < c.Writes {
+		o.Writes = c.fit.burst
 	}
 	c.fit.apply(o, c.Concurrency)
 }

@@ -128,6 +128,7 @@ func (g *Generator) observe(r metrics.Record, load setup, isSurvey bool) {
 	opens := !g.hasTargets && (isSurvey || hasSurvey)
 	if opens && hasSurvey {
 		g.applySurvey(r.Profile.Survey)
+		g.firstTries = g.findFirstTries(r.Profile)
 	}
 	if opens {
 		g.addTargets()

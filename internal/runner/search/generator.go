@@ -142,7 +142,7 @@ func (g *Generator) nextCycle(earlier []Cycle, remaining time.Duration, age clus
 			return Cycle{}, false
 		}
 	}
-	if first.isSolo {
+	if first.activity().name == sweeping {
 		g.sweep.cycles++
 	}
 	return writeChain(g.service, first, avoided, remaining), true

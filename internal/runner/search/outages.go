@@ -141,7 +141,7 @@ func (o *outages) addBacklogFor(role string) {
 	}
 	if k != nil {
 		t := outageOf("backlog for "+role, k, members, o.duration())
-		t.burst = o.limitBurst(o.tuning.Growth * o.tuning.HeavyBurst)
+		t.burst = o.fitBurst(o.tuning.BacklogBurst)
 		o.addOnce(t, urgency)
 	}
 }

@@ -165,7 +165,13 @@ func (p requestPlace) addSlow(s *service) {
 		return s.outlasting(usualTimeout << min(m.target.hits, 2))
 	}
 	for _, t := range p.tactics(s, fault.OnSlowRequest) {
-		once := p.target(s, t, "", func(m *move, f fault.Fault) { p.hit(m, f, 1, limit(m)) })
+		once := p.target(s, t, "", func(m *move, f fault.Fault) {
+			m.expected = min(delayOf(f), limit(m))
+			p.hit(m, f, 1, limit(m))
+		})
+		if p.rank == changes && delayOf(t.variants[0]) > 0 { // it is over sooner than a wait for the caller's timeout
+			once.rank--
+		}
 		once.round.name += p.From
 		once.round.capacity = slowSharers
 		often := p.target(s, t, ", repeatedly", func(m *move, f fault.Fault) { p.hit(m, f, p.poolSlots(m), limit(m)) })
@@ -188,6 +194,12 @@ func (p requestPlace) addSlow(s *service) {
 	}
 }
 
+// delayOf returns the time after which a fault lets its request go on, or 0 if it has none.
+func delayOf(f fault.Fault) time.Duration {
+	delay, _ := time.ParseDuration(f.Param("delay"))
+	return delay
+}
+
 // priorityOfSlow begins the first waits of each link beside the everyday faults. Silence comes even before them, because a missing
 // timeout takes over a minute to prove.
 func (p requestPlace) priorityOfSlow(s *service, isSilent bool) priority {
@@ -202,38 +214,6 @@ func (p requestPlace) priorityOfSlow(s *service, isSilent bool) priority {
 		return s.priorityOfWaits()
 	}
 	return early
-}
-
-// addCaller adds the faults on the node that waits for a response. A paused node may hold locks that all others need, so its pause stays
-// below the recovery limit.
-func (p requestPlace) addCaller(s *service) {
-	if p.IsHandshake || p.IsOneWay || !slices.Contains(s.cluster.ownRoles(), p.From) {
-		return
-	}
-	for _, t := range s.tacticsFor(fault.OnCaller) {
-		endsNode := restarts(t.variants[0].Spec)
-		one := p.target(s, t, "", func(m *move, f fault.Fault) {
-			f = m.with(m.aimed(f, m.cluster.selector(p.From)), p.params(m))
-			if endsNode {
-				m.put(m.lasting(f, briefDown), 0)
-			} else {
-				m.put(m.lasting(f, s.outlasting(s.recoveryLimit()/2)), 0)
-			}
-		})
-		hasRival := len(s.cluster.members(p.From)) > 1
-		switch {
-		case !p.isUrgent || p.IsRead:
-		case endsNode:
-			one.priority = early
-		case hasRival:
-			one.priority = s.priorityOfWaits()
-		}
-		if endsNode {
-			s.table.add(one, atCallers, p.Link())
-		} else {
-			s.table.add(one, waiting, "paused callers", p.Link())
-		}
-	}
 }
 
 // poolSlots doubles with each hit, for larger pools.

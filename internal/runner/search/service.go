@@ -25,6 +25,9 @@ type service struct {
 	fit   fit
 	links []profile.Link // without ports
 	table table
+
+	firstTries  map[string]sweepTry // by request: the first operation that causes it
+	soloCallers []*target           // that end a caller while such an operation runs alone
 }
 
 func newService(c Config) *service {
@@ -111,14 +114,20 @@ func (s *service) generalWorkload() string { return cmp.Or(s.Workloads...) }
 
 // limitBurst returns the largest burst up to some size that the service may get.
 func (s *service) limitBurst(size int) int {
+	if s.Heavy && s.IsApplication { // its invariants read each change back
+		size = min(size, s.tuning.Growth*s.tuning.HeavyBurst)
+	}
+	return s.fitBurst(size)
+}
+
+// fitBurst is limitBurst for a single burst that is worth a slow final read.
+func (s *service) fitBurst(size int) int {
+	size = min(size, cmp.Or(s.fit.burst, size))
 	if s.speed.change > changeTime {
 		size = min(size, max(s.tuning.LightBurst, int(longestBurst/s.speed.change)))
 	}
-	switch {
-	case !s.Heavy:
-		return min(size, max(s.Writes, s.tuning.HeavyBurst/2), schedule.MaxBurst)
-	case s.IsApplication:
-		return min(size, s.tuning.Growth*s.tuning.HeavyBurst)
+	if !s.Heavy {
+		size = min(size, max(s.Writes, s.tuning.HeavyBurst/2))
 	}
 	return min(size, schedule.MaxBurst)
 }

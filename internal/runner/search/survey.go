@@ -2,6 +2,7 @@ package search
 
 import (
 	"cmp"
+	"math"
 	"time"
 
 	"chaosctl/faults/fault"
@@ -62,6 +63,8 @@ func (g *Generator) Foresee() (schedules []string) {
 type fit struct {
 	clients   int           // the most; 0 if that is unknown
 	allowance time.Duration // that each cycle adds to the limits of the campaign
+	work      time.Duration // as in schedule.Options
+	burst     int           // the most changes that the workers can do in time; 0 for no limit
 }
 
 // applySurvey adapts the search to a survey, and writes the changed settings into it.
@@ -78,12 +81,36 @@ func (s *service) applySurvey(survey *profile.Survey) {
 		s.MaxRecovery = limit
 		survey.FittedMaxRecoveryMS = limit.Milliseconds()
 	}
+	if survey.WorkUS > 0 {
+		s.fitToWorkers(time.Duration(survey.WorkUS) * time.Microsecond)
+	}
+}
+
+// fitToWorkers takes their time for each change. If the user has set the limits, a whole backlog must fit into those.
+func (s *service) fitToWorkers(perChange time.Duration) {
+	longest := longestBurst
+	if s.FitsLimits {
+		s.fit.work = (profile.WorkMargin * perChange).Round(time.Millisecond)
+	} else {
+		longest = min(longest, s.recoveryLimit()/profile.WorkMargin)
+	}
+	s.fit.burst = max(s.tuning.LightBurst, int(longest/perChange))
 }
 
 // apply changes the options of a cycle, given the clients of its campaign.
 func (f fit) apply(o *schedule.Options, concurrency int) {
 	o.Allowance += f.allowance
+	o.Work = f.work
 	if f.clients > 0 && f.clients < cmp.Or(o.Clients, concurrency) {
 		o.Clients = f.clients
 	}
+}
+
+// mostRounds bounds a chain whose backlog gets no time of its own, because the user has set the limits.
+func (s *service) mostRounds(burst int) int {
+	const changesPerClient = 4 // around the faults of a round
+	if s.FitsLimits || s.fit.burst == 0 {
+		return math.MaxInt
+	}
+	return max(1, s.fit.burst/(burst+changesPerClient*cmp.Or(s.fit.clients, s.tuning.UsualClients)))
 }

@@ -87,3 +87,20 @@ func TestCheapFaultsComeBeforeRestarts(t *testing.T) {
 		t.Errorf("cycle %d empties a pool, and cycle %d stops a node", pools, stop)
 	}
 }
+
+func TestLoadFollowsTheWorkers(t *testing.T) {
+	for fitsLimits, want := range map[bool]schedule.Options{
+		true:  {Burst: 200, Work: 100 * time.Millisecond},
+		false: {Burst: 50}, // the work of half the limit
+	} {
+		c := shop()
+		c.survey.WorkUS = 50_000
+		config := shopConfig(t, 1)
+		config.FitsLimits = fitsLimits
+		for _, s := range c.run(t, config, 30).schedules[1:] {
+			if s.Work != want.Work || s.Burst > want.Burst {
+				t.Errorf("the options are %v, want at most %v", s.Options, want)
+			}
+		}
+	}
+}

@@ -114,6 +114,12 @@ func (w *sweep) prioritize(remaining time.Duration) {
 			t.priority = everyday
 		}
 	}
+	for _, t := range w.soloCallers {
+		t.priority = early
+		if isAbsent[t.aim] {
+			t.priority = inDepth
+		}
+	}
 }
 
 // absentRequests returns those for which tries have only waited in vain. Their other outcomes wait until a second try has hit.

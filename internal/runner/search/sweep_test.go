@@ -44,12 +44,12 @@ func shopConfig(t *testing.T, seed uint64) search.Config {
 	return c
 }
 
-// swept returns the rounds in which an operation runs alone, as in "order: UPDATE stock #2: drop_acks".
+// swept returns the rounds of the sweep, as in "order: UPDATE stock #2: drop_acks".
 func (c *campaign) swept(t *testing.T) (all []string) {
 	t.Helper()
 	for _, s := range c.schedules {
 		for _, round := range s.Rounds {
-			if round.Operation() == "" {
+			if round.Operation() == "" || schedule.MayRestart(round.Faults[0]) {
 				continue
 			}
 			if len(round.Faults) != 1 || round.Faults[0].Param("count") != "1" {
@@ -170,4 +170,19 @@ func TestResumedSearchGoesOnWithItsSweep(t *testing.T) {
 	if got := c.swept(t)[0]; got != "order: POST /messages/* #1: drop_acks(end=close)" {
 		t.Errorf("it goes on with %s", got)
 	}
+}
+
+func TestCallerIsFirstStoppedWhileItsOperationRunsAlone(t *testing.T) {
+	for _, s := range shop().run(t, shopConfig(t, 1), 60).schedules {
+		for _, round := range s.Rounds {
+			if len(round.Faults) == 0 || round.Faults[0].Spec.Name != "stop" || round.Faults[0].Param("request") != "POST /messages/*" {
+				continue
+			}
+			if round.Operation() != "order" {
+				t.Errorf("the first stop is in %s", s.Text)
+			}
+			return
+		}
+	}
+	t.Error("the worker was never stopped at its request")
 }

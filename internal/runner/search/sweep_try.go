@@ -40,6 +40,9 @@ func (t sweepTry) untilDone() time.Duration {
 	return time.Duration(t.operation.LatencyMS+t.operation.WorkMS) * time.Millisecond
 }
 
+// patience returns how long the fault of a target waits for the request.
+func (t sweepTry) patience(of *target) time.Duration { return max(waitFor(of), 2*t.untilDone()) }
+
 // duration estimates the time of the round. A second operation shows that the service has recovered.
 func (t sweepTry) duration() time.Duration {
 	return time.Duration(t.operation.LatencyMS)*time.Millisecond + t.untilDone() + roundOverhead
@@ -149,7 +152,7 @@ func (t sweepTry) target(s *service) target {
 
 func (t sweepTry) write(m *move) {
 	f := t.outcome.tactic.variants[t.outcome.variant]
-	patience := max(waitFor(m.target), 2*t.untilDone())
+	patience := t.patience(m.target)
 	f = m.with(m.aimed(f, m.cluster.selector(t.place.From)), params{
 		"request": t.place.Name, "peers": m.cluster.selector(t.place.To), "direction": "out",
 		"nth": t.nth, "count": 1, "wait": patience,

@@ -44,7 +44,7 @@ type setup struct {
 type target struct {
 	name  string   // empty if results do not list it
 	kinds []string // of its fault, as in metrics.KindsIn
-	aim   sweepAim // zero outside of the sweep
+	aim   sweepAim // zero unless one operation runs alone
 	setup
 	write     func(*move)
 	round     sharedRound

@@ -55,7 +55,7 @@ func TestOnlyADependencyBehindABufferGetsABacklog(t *testing.T) {
 	roles := append(applicationRoles(), history.Role{Name: "broker", Count: 1, Trusted: true})
 	c := application()
 	c.buffersDuring = "pause(node=5"
-	firstClusters(t, c, roles).want(t, `(?m)^kill\(node=5,down=12s\) with\(clients=32,burst=2000\)`)
+	firstClusters(t, c, roles).want(t, `(?m)^kill\(node=5,down=12s\) with\(clients=32,burst=4000\)`)
 	if slices.Contains(c.seen, "backlog for db: kill") {
 		t.Error("the database gets a backlog, although no change is accepted without it")
 	}

@@ -41,6 +41,8 @@ type Tuning struct {
 	HeavyBurst int `json:"heavy_burst"`
 	// LeakBurst lets a large leak exceed the fixed allowance of a node, even if that gets only a third of the changes.
 	LeakBurst int `json:"leak_burst"`
+	// BacklogBurst fills the buffers of a client and still leaves several batches. Both usually hold about a thousand messages.
+	BacklogBurst int `json:"backlog_burst"`
 	// Growth multiplies the burst of a fill with each try.
 	Growth int `json:"growth"`
 
@@ -84,6 +86,7 @@ func defaultTuning() Tuning {
 		MediumBurst:  40,
 		HeavyBurst:   500,
 		LeakBurst:    4000,
+		BacklogBurst: 4000,
 		Growth:       4,
 
 		CallsPerUpdate: 4,
@@ -126,7 +129,7 @@ func (t Tuning) check() error {
 			factors = append(factors, share)
 		}
 	}
-	bursts := []int{t.LightBurst, t.MediumBurst, t.HeavyBurst, t.LeakBurst, t.RequestBurst, t.RepeatedBurst}
+	bursts := []int{t.LightBurst, t.MediumBurst, t.HeavyBurst, t.LeakBurst, t.BacklogBurst, t.RequestBurst, t.RepeatedBurst}
 	counts := []int{t.BreadthLength, t.UsualClients, t.BusyClients, t.Growth, t.CallsPerUpdate, t.CallsPerCommit, t.UrgentRequests, t.PoolSize}
 	counts = append(counts, t.ChainLengths...)
 	switch {

@@ -1,0 +1,72 @@
+package cycle
+
+import (
+	"context"
+	"time"
+
+	"chaosctl/internal/metrics/profile"
+)
+
+// longestSurveyBacklog bounds the work that a survey gives the workers at once.
+const longestSurveyBacklog = 2 * time.Second
+
+// workPace estimates the time that the workers need for each change.
+//
+// A wait has a fixed part, such as the interval of a poll, and a part for each change. Suppose that three changes are done after 0.5 s,
+// and 62 after 2.4 s. Then each one takes about 1.9 s / 62, or 30 ms. At most half of a wait counts as fixed, so twice the estimate
+// always covers the whole wait.
+type workPace struct {
+	perChange time.Duration
+	fixed     time.Duration // the longest wait after the runs of one operation
+
+	unawaited int           // changes since the last wait
+	sending   time.Duration // the time in which they were sent
+}
+
+func (p *workPace) estimate(changes int, took time.Duration) time.Duration {
+	return max(took-p.fixed, took/profile.WorkMargin) / time.Duration(changes)
+}
+
+// addAlone takes the wait after the runs of one operation.
+func (p *workPace) addAlone(runs int, lag time.Duration) {
+	p.fixed = max(p.fixed, lag)
+	p.perChange = p.estimate(runs, p.fixed)
+}
+
+// addBacklog takes the wait for the changes since the last one.
+func (p *workPace) addBacklog(lag time.Duration) {
+	if lag > 0 || p.fixed > 0 { // otherwise no work outlasts its response
+		p.perChange = p.estimate(p.unawaited, p.sending+lag)
+	}
+	p.unawaited = 0
+	p.sending = 0
+}
+
+func (p *workPace) hasRoomFor(changes int) bool {
+	return time.Duration(p.unawaited+changes)*p.perChange <= longestSurveyBacklog
+}
+
+func (s *surveyor) sendTogether(ctx context.Context, clients int) (longest time.Duration, isServed bool) {
+	longest, isServed = s.load.clients.SendTogether(ctx, clients)
+	s.pace.unawaited += clients
+	s.pace.sending += longest
+	return longest, isServed
+}
+
+// workersCanTake waits for the workers only if the estimate so far leaves no room, because each wait may cost the interval of a poll.
+func (s *surveyor) workersCanTake(ctx context.Context, changes int) bool {
+	if !s.pace.hasRoomFor(changes) {
+		s.measureWork(ctx)
+	}
+	return s.pace.hasRoomFor(changes)
+}
+
+// measureWork also gives the rest of the survey the time for its own backlog.
+func (s *surveyor) measureWork(ctx context.Context) {
+	backlog := s.work.audit.backlog
+	backlog.perChange = profile.WorkMargin * s.pace.perChange
+	if s.pace.unawaited > 0 && s.work.awaitJudged(ctx) {
+		s.pace.addBacklog(s.work.lag)
+		backlog.perChange = profile.WorkMargin * s.pace.perChange
+	}
+}

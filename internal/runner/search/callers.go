@@ -1,0 +1,74 @@
+package search
+
+import (
+	"slices"
+
+	"chaosctl/faults/fault"
+	"chaosctl/internal/metrics/profile"
+)
+
+// addCaller adds the faults on the node that waits for a response.
+func (p requestPlace) addCaller(s *service) {
+	if p.IsHandshake || p.IsOneWay || !slices.Contains(s.cluster.ownRoles(), p.From) {
+		return
+	}
+	for _, t := range s.tacticsFor(fault.OnCaller) {
+		if restarts(t.variants[0].Spec) {
+			p.addEndOfCaller(s, t)
+		} else {
+			p.addPauseOfCaller(s, t)
+		}
+	}
+}
+
+func (p requestPlace) atCaller(m *move, f fault.Fault) fault.Fault {
+	return m.with(m.aimed(f, m.cluster.selector(p.From)), p.params(m))
+}
+
+// addEndOfCaller lets the operation run alone in the first try, as in the sweep. Under load, the end of a node also interrupts all its
+// other requests, and only trials could tell which one is guilty.
+func (p requestPlace) addEndOfCaller(s *service, t *tactic) {
+	underLoad := p.target(s, t, "", func(m *move, f fault.Fault) { m.put(m.lasting(p.atCaller(m, f), briefDown), 0) })
+	try, hasOperation := s.firstTries[p.String()]
+	switch {
+	case !p.isUrgent || p.IsRead:
+	case hasOperation:
+		alone := p.target(s, t, "", func(m *move, f fault.Fault) {
+			f = m.with(p.atCaller(m, f), params{"wait": try.patience(m.target)})
+			m.putAlone(try.operation.Name, m.lasting(f, briefDown))
+			m.expected = try.duration() + m.speed.restart()
+		})
+		alone.isSolo = true
+		alone.isOnce = true
+		alone.priority = early
+		alone.aim = sweepAim{try.operation.Name, p.String(), try.nth}
+		s.soloCallers = append(s.soloCallers, s.table.add(alone, atCallers, p.Link()))
+	default:
+		underLoad.priority = early
+	}
+	s.table.add(underLoad, atCallers, p.Link())
+}
+
+// addPauseOfCaller stays below the recovery limit, because a paused node may hold locks that all others need.
+func (p requestPlace) addPauseOfCaller(s *service, t *tactic) {
+	one := p.target(s, t, "", func(m *move, f fault.Fault) {
+		m.put(m.lasting(p.atCaller(m, f), s.outlasting(s.recoveryLimit()/2)), 0)
+	})
+	hasRival := len(s.cluster.members(p.From)) > 1
+	if p.isUrgent && !p.IsRead && hasRival {
+		one.priority = s.priorityOfWaits()
+	}
+	s.table.add(one, waiting, "paused callers", p.Link())
+}
+
+// findFirstTries takes the profile of the survey, and returns service.firstTries.
+func (s *service) findFirstTries(seen *profile.Profile) map[string]sweepTry {
+	tries := map[string]sweepTry{}
+	for _, request := range seen.Requests {
+		r, _ := s.canonicalRequest(request)
+		if all := occurrences(request, seen.Survey); len(all) > 0 && !s.IsRestless {
+			tries[r.String()] = all[0]
+		}
+	}
+	return tries
+}
