@@ -120,7 +120,10 @@ func (c *knownCounter) summarize(s *Summary, entries []KnownFailure) {
 	for _, k := range entries {
 		seen := c.countOf(k)
 		summary := KnownSummary{KnownFailure: k, Cycles: seen.Cycles, Mismatch: c.mismatch(k)}
-		if distinct := withoutUnclear(seen.Narrower); len(distinct) > 1 {
+		hasOwnEntry := func(narrower KnownFailure) bool {
+			return narrower.Request != "" && slices.ContainsFunc(entries, narrower.equals)
+		}
+		if distinct := slices.DeleteFunc(withoutUnclear(seen.Narrower), hasOwnEntry); len(distinct) > 1 {
 			summary.Narrower = distinct
 		}
 		s.Known = append(s.Known, summary)

@@ -70,9 +70,13 @@ func addRepetitions(s *Summary, facts CampaignInfo, hasDiskFaults bool) {
 	requireRegressions(s)
 	for i, f := range s.Failures {
 		for _, stored := range facts.Reproduced {
-			if stored.Signature == f.Signature && stored.Known == f.Known && stored.Overlaps(f.Scope) {
-				s.Failures[i].Reproducer = stored.Reproducer
-				s.Failures[i].Needs = stored.Needs
+			if stored.Signature != f.Signature || stored.Known != f.Known || !stored.Overlaps(f.Scope) {
+				continue
+			}
+			s.Failures[i].Reproducer = stored.Reproducer
+			s.Failures[i].Needs = stored.Needs
+			if stored.Scope == f.Scope { // a failure without a request overlaps those at each request
+				break
 			}
 		}
 	}

@@ -156,10 +156,13 @@ func (t tracer) byOperations(tasks []model.Task) (all []Symptom, areLinked bool)
 	return all, len(open.Candidates) <= maxCandidates
 }
 
-// isSurelyOf reports whether a request without a key belongs to an operation, because that was in flight or ran alone.
+// isSurelyOf reports whether a request without a key belongs to an operation, because that was in flight or ran alone. The end of a
+// caller with data may also have taken older operations.
 func (t tracer) isSurelyOf(hit *history.Request, task model.Task) bool {
 	w := t.faultAt(hit)
-	return slices.Contains(t.InFlight(hit), task[len(task)-1]) || w.Alone && !harshness.EndsNodes(w)
+	caller := t.m.Roles.Of(hit.From)
+	mayLoseOlder := harshness.EndsNodes(w) && (caller.HoldsData || caller.Serves)
+	return slices.Contains(t.InFlight(hit), task[len(task)-1]) || w.Alone && !mayLoseOlder
 }
 
 // preferring returns the recent requests among some, or all if there is none. A worker's request may belong to any earlier operation, so

@@ -256,3 +256,20 @@ func TestTrustedDiskIsBlamedOnlyForAnEarlierOperation(t *testing.T) {
 		}
 	}
 }
+
+func TestFailureWithoutAFaultIsNoProblemOfARequest(t *testing.T) {
+	t.Parallel()
+	hit := newBank(true).run("credit").loseResponse().fail()
+	diff(t, []string{"It is broken, without any fault"}, problemsOf(hit.record(), newBank(true).fail().record()))
+}
+
+func TestStoredFailureKeepsTheReproducerOfItsRequest(t *testing.T) {
+	t.Parallel()
+	records := []metrics.Record{newBank(true).run("credit").loseResponse().fail().record(), newBank(true).fail().run("credit").kill(0).record()}
+	stored := metrics.Summarize(metrics.CampaignInfo{}, records).Failures
+	for i := range stored {
+		stored[i].Reproducer = fmt.Sprint(i, ".yaml")
+	}
+	again := metrics.Summarize(metrics.CampaignInfo{Reproduced: stored}, records).Failures
+	diff(t, []string{"0.yaml", "1.yaml"}, []string{again[0].Reproducer, again[1].Reproducer})
+}

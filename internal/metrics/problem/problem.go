@@ -110,12 +110,15 @@ func isRepeatedBy(mild, harsh metrics.Failure) bool {
 	if mild.Signature == "" || !mild.Signature.Matches(harsh.Signature) {
 		return false
 	}
+	needsNoFault := mild.Cause.Shown && len(mild.Cause.Faults) == 0
 	switch {
+	case needsNoFault && harsh.Request != "" && mild.Operation == harsh.Operation:
+		return true
 	case mild.Request != "" || harsh.Request != "":
 		return mild.Request == harsh.Request
 	case !mild.Overlaps(metrics.Scope{Role: harsh.Role}):
 		return false
-	case harsh.Role != "" && mild.Cause.Shown && len(mild.Cause.Faults) == 0:
+	case harsh.Role != "" && needsNoFault:
 		return true
 	case mild.Operation != harsh.Operation:
 		return slices.Equal(mild.Cause.Faults, harsh.Cause.Faults) || !harsh.Cause.Shown || !mild.Cause.Shown
