@@ -53,6 +53,7 @@ func (set *requestSet) add(seen []profile.Request) {
 		p.addErrors(s)
 		p.addSlow(s)
 		p.addCaller(s)
+		p.addLastingFailure(s)
 	}
 }
 

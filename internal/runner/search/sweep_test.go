@@ -186,3 +186,15 @@ func TestCallerIsFirstStoppedWhileItsOperationRunsAlone(t *testing.T) {
 	}
 	t.Error("the worker was never stopped at its request")
 }
+
+func TestRequestToAnOptionalRoleFailsBeyondTheLimit(t *testing.T) {
+	roles := applicationRoles()
+	roles[3].Optional = true
+	c := shop().run(t, thorough(t, 1, 5, roles), 15)
+	c.want(t, `(?m)^http_error\(node=worker,direction=out,for=8.5s,[^)]*request="POST /messages/\*"\) with`)
+	if slices.ContainsFunc(c.seen, func(name string) bool {
+		return strings.Contains(name, "→ db") && strings.HasSuffix(name, "beyond the limit")
+	}) {
+		t.Error("a request to the database must fail for that long too")
+	}
+}
