@@ -218,6 +218,7 @@ func (s Shard) advance(r *cycle.Runner, number int) {
 	case slices.Contains(s.Surveyed, number):
 		r.Observes = profile.Operations
 		r.MostClients = s.Campaign.Search.MostClients(s.Campaign.Concurrency)
+		r.FitsLimits = s.Campaign.Search.FitsLimits
 	default:
 		r.Observes = profile.Nothing
 	}

@@ -117,10 +117,13 @@ func violation(m *model.Model, v history.Invariant, broken, held *history.Evalua
 		f = missingOperations(m, v, broken, when)
 	}
 	f.SeenMS = metrics.Milliseconds(broken.Ended)
+	limit := cmp.Or(m.Expectations.MaxRecovery, m.Expectations.SettleLimit)
 	switch {
 	case !v.Eventually, broken.CaughtUp:
-	case waited.Length() < cmp.Or(m.Expectations.MaxRecovery, m.Expectations.SettleLimit):
+	case waited.Length() < limit:
 		return Inconclusive("there was no response at the end of its time: %s", f.Reason)
+	case waited.Length() < limit+broken.Allowance:
+		return Inconclusive("the workers may need %s for their backlog: %s", clock(limit+broken.Allowance), f.Reason)
 	case m.IsStarved(waited):
 		return starved(m, waited, f)
 	}

@@ -17,6 +17,8 @@ func TestInvariants(t *testing.T) {
 		return history.Evaluation{Began: at, Ended: at + time.Millisecond, Final: isFinal, Holds: holds, Detail: "7\x1b"}
 	}
 	held, broken, kept := seen(0, false, true), seen(time.Minute, true, false), seen(time.Hour, true, true)
+	behind := seen(time.Hour, true, false)
+	behind.Allowance = time.Hour
 	for name, test := range map[string]struct {
 		history     *history.History
 		eventually  bool
@@ -31,6 +33,7 @@ func TestInvariants(t *testing.T) {
 		"no response":        {healthy(), false, series{kept, {Node: 1, Final: true, Error: "404"}}, metrics.Inconclusive, "at node1 after the load: 404"},
 		"wrong program":      {healthy(), false, series{{Problem: "null"}, kept}, metrics.Inconclusive, "could not be evaluated"},
 		"in the end":         {killed(), true, series{broken, kept}, metrics.Pass, ""},
+		"within its backlog": {killed(), true, series{held, broken, behind}, metrics.Inconclusive, "for their backlog"},
 		"not in the end":     {killed(), true, series{held, broken, seen(time.Hour, true, false)}, metrics.Fail, "--max-recovery"},
 	} {
 		test.history.Invariants = []history.Invariant{{Name: "total", Condition: ". == 8", Eventually: test.eventually, Evaluations: test.evaluations}}

@@ -42,6 +42,8 @@ type Evaluation struct {
 
 	// Waited is set if an invariant that holds eventually has not held in time before a fault. The clients had paused for so long.
 	Waited time.Duration `json:"waited,omitempty"`
+	// Allowance is the time beyond the recovery limit that the workers need for their backlog. A shorter wait proves nothing.
+	Allowance time.Duration `json:"allowance,omitempty"`
 
 	// CaughtUp is set in a control for losses if it had just held for all operations since the loss, so that no wait could help.
 	CaughtUp bool `json:"caught_up,omitempty"`

@@ -18,6 +18,8 @@ type Survey struct {
 	Operations []Operation `json:"operations,omitempty"`
 	// WorkUS is the time that workers need for each change of a backlog. It is 0 if the invariants show no work after a response.
 	WorkUS int64 `json:"work_us,omitempty"`
+	// LagMS is the longest wait for the work of a few changes, as for the next poll of a worker.
+	LagMS int64 `json:"lag_ms,omitempty"`
 	// Deferred are the requests that follow some operation within a second, although no invariant waits for them.
 	Deferred []CausedRequest `json:"deferred,omitempty"`
 

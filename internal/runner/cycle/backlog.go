@@ -3,10 +3,18 @@ package cycle
 import (
 	"sync/atomic"
 	"time"
+
+	"chaosctl/internal/metrics/profile"
 )
 
-// maxBacklogTime bounds the time that a backlog adds to one wait.
-const maxBacklogTime = time.Minute
+const (
+	// maxBacklogTime bounds the time that a backlog adds to one wait. If it needs more, undone work is inconclusive.
+	maxBacklogTime = time.Minute
+	// largeBacklog is the allowance at which a chain waits for the workers.
+	largeBacklog = 10 * time.Second
+	// longestPoll is how long a survey waits beyond the default limit, before it knows how often the workers look for work.
+	longestPoll = 15 * time.Second
+)
 
 // workBacklog gives workers the time for the load that the cycle itself has sent.
 //
@@ -14,8 +22,17 @@ const maxBacklogTime = time.Minute
 // nothing is broken. With work=60ms, the invariants that hold eventually get 18 s more.
 type workBacklog struct {
 	load      *loadDriver
+	fixed     time.Duration // see longestPoll
 	perChange time.Duration
-	done      atomic.Int64 // the number of changes whose work the invariants have shown
+	done      atomic.Int64 // the number of changes whose work has been shown, or has had its time
+}
+
+func newWorkBacklog(p *plan, load *loadDriver) *workBacklog {
+	b := &workBacklog{load: load, perChange: p.schedule.Work}
+	if p.observes == profile.Operations && p.fitsLimits {
+		b.fixed = longestPoll
+	}
+	return b
 }
 
 // changes returns the number of acknowledged ones so far.
@@ -28,5 +45,8 @@ func (b *workBacklog) changes() int64 {
 
 // allowance returns the time for the changes that may still wait.
 func (b *workBacklog) allowance() time.Duration {
-	return min(time.Duration(max(0, b.changes()-b.done.Load()))*b.perChange, maxBacklogTime)
+	return b.fixed + time.Duration(max(0, b.changes()-b.done.Load()))*b.perChange
 }
+
+// isLarge reports whether further rounds could pile up more work than one wait has time for.
+func (b *workBacklog) isLarge() bool { return b.allowance() >= largeBacklog }

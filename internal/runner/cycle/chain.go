@@ -66,9 +66,6 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 				return progress{next: at.next}, nil
 			}
 		}
-		if at.isRushed && !c.work.awaitBacklog(ctx) {
-			return progress{next: at.next}, nil
-		}
 		isServing := c.beginRound(ctx, bursts, at.next, earlierWindows)
 		if at.isRushed && !isServing { // another restart could end the outage before the liveness check has proven it
 			return c.afterOutage(at), nil
@@ -133,12 +130,15 @@ func (c *chain) beginRound(ctx context.Context, bursts *clients.Bursts, round, f
 // isSolo reports whether one operation runs alone in a round.
 func (c *chain) isSolo(round int) bool { return c.plan.schedule.Rounds[round].Operation() != "" }
 
-// suspects returns the nodes that must show that they work before the search goes on.
-func (c *chain) suspects(at progress) []int {
-	if !at.isRushed || !c.plan.isHurried {
-		return nil
+// suspects returns the nodes that must show that they work before the chain goes on. That includes a wait for the workers.
+func (c *chain) suspects(at progress) (nodes []int) {
+	if at.isRushed && c.plan.isHurried {
+		nodes = c.guard.suspects(at.next)
 	}
-	return c.guard.suspects(at.next)
+	if at.isRushed && c.audit.backlog.isLarge() {
+		nodes = append(nodes, c.plan.roles.Serving(c.plan.settings.Nodes)...)
+	}
+	return nodes
 }
 
 func (c *chain) withinLimit(ctx context.Context, await func(context.Context) bool) bool {

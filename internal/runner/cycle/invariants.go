@@ -40,7 +40,8 @@ type blamingAuditor interface {
 const (
 	auditInterval    = 100 * time.Millisecond
 	maxAuditPause    = 2 * time.Second
-	auditPauseFactor = 5 // a pause is so many times as long as the evaluation before it
+	auditPauseFactor = 5                      // a pause is so many times as long as the evaluation before it
+	leastProbeTime   = 500 * time.Millisecond // see addEarlierWait
 	// maxRemembered is the number of operations at which a cluster is replaced, because each evaluation reads them all.
 	maxRemembered = 3000
 )
@@ -56,11 +57,14 @@ type audit struct {
 	cancel   context.CancelFunc // ends the watchers; nil before begin
 	watchers *sync.WaitGroup
 	isFinal  atomic.Bool
+
+	// Of the final wait for the invariants that hold eventually. Only that wait reads them.
+	finalFrom, allowance, probeTime time.Duration
 }
 
 func newAudit(p *plan, rec *recorder, nodes *nodeSet, load *loadDriver) *audit {
 	auditor, _ := p.server.(Auditor)
-	return &audit{plan: p, rec: rec, nodes: nodes, auditor: auditor, backlog: &workBacklog{load: load, perChange: p.schedule.Work}}
+	return &audit{plan: p, rec: rec, nodes: nodes, auditor: auditor, backlog: newWorkBacklog(p, load)}
 }
 
 // evaluateFunc evaluates one invariant at one node, and records the result.
@@ -129,8 +133,14 @@ func (a *audit) finish(ctx context.Context, isInOutage bool) error {
 	a.rec.updateExcused()
 	a.isFinal.Store(true)
 	a.plan.expireLogins()
+	a.finalFrom = a.rec.elapsed()
+	a.allowance = a.backlog.allowance()
+	a.probeTime = 0
+	if !isInOutage {
+		a.probeTime = leastProbeTime + a.allowance - a.backlog.fixed
+	}
 	limit := a.plan.settings.recoveryLimit()
-	a.evaluateUntil(ctx, holdsEventually, limit+a.backlog.allowance(), func(e history.Evaluation) bool {
+	a.evaluateUntil(ctx, holdsEventually, limit+min(a.allowance, maxBacklogTime), func(e history.Evaluation) bool {
 		hasFailed := e.Error != "" || e.Missing != nil && e.Missing.Unanswered == e.Missing.Count
 		return e.Holds || e.Waited > 0 || e.CaughtUp || isInOutage && (hasFailed || a.plan.isOverdue())
 	})
@@ -179,8 +189,11 @@ func (a *audit) evaluate(ctx context.Context, index int, name string, node int) 
 	hasCaughtUp := a.lacksOnlyRemovedData(ctx, name, node)
 	e := a.ask(ctx, name, node, time.Time{})
 	e.CaughtUp = hasCaughtUp
-	if e.Final && !e.Holds && a.plan.isHurried {
-		e.Waited = a.waitedBefore(index, e)
+	if e.Final && !e.Holds && !a.mustHoldAlways(name) {
+		e.Allowance = a.allowance
+		if a.plan.isHurried {
+			a.addEarlierWait(index, &e)
+		}
 	}
 	isEvidence := e.Error == "" || e.Final && ctx.Err() == nil
 	if isEvidence {
@@ -189,17 +202,26 @@ func (a *audit) evaluate(ctx context.Context, index int, name string, node int) 
 	return e
 }
 
-// waitedBefore returns how long an invariant has been awaited at a final evaluation, if it has had its limit already, or else 0.
-// The search injects no fault after an overdue invariant, so both are one wait.
-func (a *audit) waitedBefore(index int, final history.Evaluation) (waited time.Duration) {
+// addEarlierWait spares an invariant the final wait if it has had its limit already. The search injects no fault after an overdue
+// invariant, so both are one wait. The probes since then still get the time for their work, or they would count as undone too.
+func (a *audit) addEarlierWait(index int, final *history.Evaluation) {
+	haveProbesHadTime := final.Began-a.finalFrom >= a.probeTime
 	a.rec.withHistory(func(h *history.History) {
 		for _, e := range h.Invariants[index].Evaluations {
-			if e.Node == final.Node && e.Waited > 0 && e.IsBroken() == final.IsBroken() && h.UndisturbedFrom(final.Began) <= e.Began {
-				waited = e.Waited + final.Began - e.Began
+			isSameWait := e.Node == final.Node && e.Waited > 0 && e.IsBroken() == final.IsBroken() && h.UndisturbedFrom(final.Began) <= e.Began
+			if isSameWait && (haveProbesHadTime || !missesMore(*final, e)) {
+				final.Waited = e.Waited + final.Began - e.Began
+				final.Allowance = e.Allowance
 			}
 		}
 	})
-	return waited
+}
+
+func missesMore(later, earlier history.Evaluation) bool {
+	if later.Missing != nil && earlier.Missing != nil {
+		return later.Missing.Count > earlier.Missing.Count
+	}
+	return later.Detail != earlier.Detail
 }
 
 // ask evaluates an invariant without recording that. It may leave out the operations that began before a time.

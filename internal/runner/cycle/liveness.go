@@ -21,6 +21,9 @@ import (
 // without a failure that calls for it.
 const shortCycle = time.Second
 
+// slowWork is the time for each change from which the workers would need several seconds for a sample.
+const slowWork = 200 * time.Millisecond
+
 // livenessChecker connects the liveness checks to a cycle. Without probes, as in the replay of an early release, it does nothing.
 type livenessChecker struct {
 	plan       *plan
@@ -94,6 +97,9 @@ func (l *livenessChecker) config(namespace string) liveness.Config {
 
 func (l *livenessChecker) takesSample() bool {
 	if l.plan.observes == profile.Operations { // the survey has just repeated each operation, and all other cycles wait for it
+		return false
+	}
+	if l.plan.schedule.Work >= slowWork {
 		return false
 	}
 	return !l.past.hasFinished || l.rec.elapsed() > shortCycle

@@ -37,6 +37,7 @@ type plan struct {
 	logsRequests    bool
 	observes        profile.Subject
 	mostClients     int
+	fitsLimits      bool
 	deadline        time.Time
 	loadLimit       time.Duration
 	control         callhook.Control

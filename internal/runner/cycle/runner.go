@@ -82,6 +82,8 @@ type Runner struct {
 	Observes profile.Subject
 	// MostClients bounds the load with which a survey measures how many clients the service can take; 0 leaves that out.
 	MostClients int
+	// FitsLimits lets a survey wait longer for the workers, because the limits of the later cycles follow from that wait.
+	FitsLimits bool
 	// Deadline is the time after which a search begins no further round; zero for none.
 	Deadline time.Time
 	// LoadLimit is the time after which a chain of the search begins no further round; 0 for none. It needs a Deadline.
@@ -249,6 +251,7 @@ func (r *Runner) plan(number, attempt int, precededBy []history.Attempt) *plan {
 		isHurried:   r.Generated && !r.Patient,
 		observes:    r.Observes,
 		mostClients: r.MostClients,
+		fitsLimits:  r.FitsLimits,
 		deadline:    r.Deadline,
 		loadLimit:   r.LoadLimit,
 		control:     r.control,

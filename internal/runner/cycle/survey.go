@@ -55,8 +55,9 @@ func (s *surveyor) run(ctx context.Context, bursts *clients.Bursts) {
 		wait.Sleep(ctx, lingerTime)
 		period.Responded = s.profile.mark()
 		responded := s.rec.elapsed()
-		s.work.awaitJudged(ctx)
-		s.pace.addAlone(runs, s.work.lag)
+		if s.work.awaitJudged(ctx) {
+			s.pace.addAlone(runs, s.work.lag)
+		}
 		period.Ended = s.profile.mark()
 		periods = append(periods, period)
 		survey.Operations = append(survey.Operations, profile.Operation{
@@ -71,6 +72,7 @@ func (s *surveyor) run(ctx context.Context, bursts *clients.Bursts) {
 	}
 	survey.Clients = s.capacity(ctx, slowest)
 	s.measureWork(ctx)
+	survey.LagMS = s.pace.fixed.Milliseconds()
 	survey.WorkUS = s.pace.perChange.Microseconds()
 	for i, period := range periods { // only now, because the names of requests get more general with each one
 		survey.Operations[i].Requests = s.profile.causedIn(period)

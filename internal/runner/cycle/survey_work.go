@@ -43,7 +43,7 @@ func (p *workPace) addBacklog(lag time.Duration) {
 }
 
 func (p *workPace) hasRoomFor(changes int) bool {
-	return time.Duration(p.unawaited+changes)*p.perChange <= longestSurveyBacklog
+	return time.Duration(p.unawaited+changes)*p.perChange <= p.fixed+longestSurveyBacklog
 }
 
 func (s *surveyor) sendTogether(ctx context.Context, clients int) (longest time.Duration, isServed bool) {

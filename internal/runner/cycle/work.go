@@ -84,12 +84,6 @@ func (w *workChecker) awaitJudged(ctx context.Context) bool {
 	return w.awaitAll(ctx, pending, w.plan.settings.recoveryLimit())
 }
 
-// awaitBacklog keeps the rounds of a chain from piling up more work than the last wait has time for. It reports false if that is not done.
-func (w *workChecker) awaitBacklog(ctx context.Context) bool {
-	const largest = maxBacklogTime / 6
-	return w.audit.backlog.allowance() < largest || w.awaitJudged(ctx)
-}
-
 // pending leaves out the invariants that are overdue already. One that has never held may need more load, as "over 50 orders are paid"
 // does. Drivers cannot pause, but their requests are not read back either.
 func (w *workChecker) pending(hasLoadBegun bool) (all []*pendingInvariant) {
@@ -115,7 +109,8 @@ func (w *workChecker) awaitAll(ctx context.Context, pending []*pendingInvariant,
 	direct := clients.Direct{Load: w.load.clients}
 	began := w.rec.elapsed()
 	changes := w.audit.backlog.changes()
-	patience += w.audit.backlog.allowance()
+	allowance := w.audit.backlog.allowance()
+	patience += min(allowance, maxBacklogTime)
 	idleFrom := history.Unbounded
 	for now := began; ; now = w.rec.elapsed() {
 		w.lag = now - began
@@ -129,7 +124,10 @@ func (w *workChecker) awaitAll(ctx context.Context, pending []*pendingInvariant,
 			w.audit.backlog.done.Store(changes)
 			return true
 		case now-idleFrom >= patience:
-			return w.giveUp(ctx, pending, idleFrom)
+			if allowance <= maxBacklogTime {
+				w.audit.backlog.done.Store(changes)
+			}
+			return w.giveUp(ctx, pending, idleFrom, allowance)
 		case idleFrom == history.Unbounded && direct.IsIdle():
 			direct.SendRetries(ctx)
 			idleFrom = w.rec.elapsed()
@@ -172,12 +170,13 @@ func (w *workChecker) dropDecided(pending []*pendingInvariant) (open []*pendingI
 
 // giveUp records the overdue invariants. If the next fault leaves the time, it first reads back all operations, so that the failure names
 // each missing one. It reports whether that has found none after all.
-func (w *workChecker) giveUp(ctx context.Context, pending []*pendingInvariant, idleFrom time.Duration) bool {
+func (w *workChecker) giveUp(ctx context.Context, pending []*pendingInvariant, idleFrom, allowance time.Duration) bool {
 	w.evaluate(ctx, pending, time.Time{})
 	pending = w.dropDecided(pending)
 	for _, p := range pending {
 		if p.isJudged {
 			p.last.Waited = p.last.Began - idleFrom
+			p.last.Allowance = allowance
 			w.audit.record(p.index, p.last)
 		}
 	}

@@ -44,9 +44,10 @@ func (p *Profiler) Caused(period Period) []profile.CausedRequest {
 // caused gets the requests since each mark of a period.
 //
 // A front end works for the operation until it responds. After that, it only reads for the invariants, so just its changes still count.
-// A role that serves no client, such as a worker, counts until the end.
+// A role that serves no client, such as a worker, counts until the end. It may do all runs in one batch, so one of its changes is enough.
 func caused(roles history.Roles, runs int, sinceBegan, sinceResponded, sinceEnded Mark) (all []profile.CausedRequest) {
 	counts := map[profile.CausedRequest]int{}
+	mayBeBatch := map[profile.CausedRequest]bool{}
 	for link, traffic := range sinceBegan {
 		from := roles.Of(link.From)
 		for _, e := range traffic.Entries {
@@ -56,10 +57,11 @@ func caused(roles history.Roles, runs int, sinceBegan, sinceResponded, sinceEnde
 			}
 			r := profile.CausedRequest{From: from.Name, To: roles.Of(link.To).Name, Name: e.Name}
 			counts[r] += e.Count - countOf(later[link], e.Name)
+			mayBeBatch[r] = !from.Serves && !e.IsRead && !e.IsHandshake
 		}
 	}
 	for r, count := range counts {
-		if count >= leastCaused {
+		if count >= leastCaused || count > 0 && mayBeBatch[r] {
 			r.Times = max(1, count/runs)
 			all = append(all, r)
 		}

@@ -11,9 +11,11 @@ import (
 )
 
 const (
-	// A default recovery limit rises to so many starts of the cluster and runs of its slowest operation, at most to maxFittedLimit.
+	// A default recovery limit rises to so many starts of the cluster, runs of its slowest operation and waits for its workers,
+	// at most to maxFittedLimit.
 	startsPerLimit     = 2
 	operationsPerLimit = 5
+	lagsPerLimit       = 3 // a worker may lose one poll to the fault, and another one to its dead connection
 	maxFittedLimit     = time.Minute
 
 	// longestBurst bounds the time of the largest burst.
@@ -74,7 +76,8 @@ func (s *service) applySurvey(survey *profile.Survey) {
 		s.fit.clients = survey.Clients
 		survey.FittedClients = survey.Clients
 	}
-	needed := startsPerLimit*s.speed.setUp + operationsPerLimit*s.speed.latency
+	lag := time.Duration(survey.LagMS) * time.Millisecond
+	needed := startsPerLimit*s.speed.setUp + operationsPerLimit*s.speed.latency + lagsPerLimit*lag
 	limit := min(needed.Round(time.Second), maxFittedLimit)
 	if s.FitsLimits && limit > s.MaxRecovery {
 		s.fit.allowance = limit - s.MaxRecovery

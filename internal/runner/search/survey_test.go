@@ -104,3 +104,12 @@ func TestLoadFollowsTheWorkers(t *testing.T) {
 		}
 	}
 }
+
+func TestLimitFollowsASlowPoll(t *testing.T) {
+	c := shop()
+	c.survey.LagMS = 8000
+	c.run(t, shopConfig(t, 1), 1)
+	if c.survey.FittedMaxRecoveryMS != 25_000 {
+		t.Errorf("the record says %+v", c.survey)
+	}
+}
