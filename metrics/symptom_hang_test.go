@@ -71,3 +71,17 @@ func TestAwaitedRequestIsOnlyACandidateOfAFaultOnLinks(t *testing.T) {
 	diff(t, []string{workerCredit}, s.Awaited)
 	diff(t, []metrics.Candidates{{Requests: []string{workerCredit}}}, s.Candidates)
 }
+
+func TestJobInHandLinksAKillToTheWorker(t *testing.T) {
+	t.Parallel()
+	for _, isTaken := range []bool{true, false} {
+		b := newBank(true).run("credit").fail()
+		pop := history.Request{From: workerNode, To: 1, Name: "LPOP jobs", Sent: b.now() + 900*time.Millisecond, Response: history.ResponseOK}
+		pop.Ended = pop.Sent + time.Millisecond
+		if isTaken {
+			pop.Took = b.failed
+		}
+		b.Requests = append(b.Requests, pop)
+		diff(t, !isTaken, b.run("debit").kill(1).undoneWork().Candidates[0].IsBlind)
+	}
+}

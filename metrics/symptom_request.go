@@ -183,6 +183,7 @@ func (t tracer) exposed(task model.Task) (all []*history.Request, isBlind bool) 
 		if t.Met(task, w) {
 			hasMet = true
 		} else {
+			hasMet = hasMet || t.WasInHand(task, w)
 			changes = slices.DeleteFunc(changes, func(r *history.Request) bool {
 				return t.m.Roles.Of(r.From).Serves || task[0].Invoked > w.InjectStarted
 			})

@@ -9,6 +9,7 @@ type Request struct {
 	Name   string   `json:"name"`
 	IsRead bool     `json:"read,omitempty"`
 	Keys   []string `json:"keys,omitempty"` // of the operations that it mentions; a commit has those of the last write
+	Took   []string `json:"took,omitempty"` // the keys in the response to a change
 
 	Sent  time.Duration `json:"sent"`
 	Ended time.Duration `json:"ended"` // with its response or its connection, or Never

@@ -92,7 +92,7 @@ func (l *requestLog) requests() (all []history.Request) {
 			continue
 		}
 		all = append(all, history.Request{
-			From: r.From, To: r.To, Name: r.Name, IsRead: r.IsRead, Keys: r.Keys,
+			From: r.From, To: r.To, Name: r.Name, IsRead: r.IsRead, Keys: r.Keys, Took: r.Took,
 			Sent: offset(r.Sent), Ended: offset(r.Ended), Response: r.Response, Outcome: string(r.Outcome), IsAwaited: l.isAwaited[i],
 		})
 	}

@@ -25,6 +25,7 @@ type Logged struct {
 	Name     string
 	IsRead   bool
 	Keys     []string // of the operations that it mentions
+	Took     []string // the keys in the response to a change, as of the job that a worker takes from a queue
 	Sent     time.Time
 	Ended    time.Time // with its response or its connection; zero before that
 	Response string    // as in history.Request
@@ -144,6 +145,9 @@ func (c *conn) logResponses(next chunk) {
 				q.logged.Ended = time.Now()
 				q.logged.Response = response
 			}
+		}
+		if m.logged != nil && !m.IsRead && len(next.marks) == 1 {
+			m.logged.Took = opkey.Find(next.data[min(m.position, len(next.data)):], maxLoggedKeys)
 		}
 	}
 	c.unended = slices.DeleteFunc(c.unended, func(l *Logged) bool { return !l.Ended.IsZero() })

@@ -71,6 +71,7 @@ type Traffic struct {
 	m          *Model
 	operations map[string]string // their names, by key
 	own        map[string][]*history.Request
+	taken      map[string]*history.Request // the last one with which a worker has taken each key
 	kinds      []*requestKind
 	inFlight   map[*history.Request][]*history.Operation // the results of InFlight so far
 }
@@ -86,6 +87,7 @@ type requestKind struct {
 func NewTraffic(m *Model) *Traffic {
 	t := &Traffic{
 		m: m, operations: map[string]string{}, own: map[string][]*history.Request{}, inFlight: map[*history.Request][]*history.Operation{},
+		taken: map[string]*history.Request{},
 	}
 	for _, op := range m.Operations {
 		t.operations[op.Key] = op.ID
@@ -97,6 +99,11 @@ func NewTraffic(m *Model) *Traffic {
 		if byName[name] == nil {
 			byName[name] = &requestKind{example: r, name: name}
 			t.kinds = append(t.kinds, byName[name])
+		}
+		for _, key := range r.Took {
+			if !m.Roles.Of(r.From).Serves {
+				t.taken[key] = r
+			}
 		}
 		for _, key := range r.Keys {
 			t.own[key] = append(t.own[key], r)
@@ -214,6 +221,19 @@ func (t *Traffic) Met(task Task, w history.FaultWindow) bool {
 	effect.Until += t.m.Expectations.MaxRecovery // a pool may still hold dead connections
 	return task.overlaps(effect) || slices.ContainsFunc(t.own[task.Key()], func(r *history.Request) bool {
 		return !r.IsRead && lifeOf(r).meets(effect.From, effect.Until)
+	})
+}
+
+// WasInHand reports whether a worker had just taken the job of an operation when a fault began, and has stored nothing of it since.
+// Its next request then finds no connection, and so never enters the log.
+func (t *Traffic) WasInHand(task Task, w history.FaultWindow) bool {
+	take := t.taken[task.Key()]
+	effect := t.effectOf(w)
+	if take == nil || !lifeOf(take).meets(effect.From-batchTime, effect.Until) {
+		return false
+	}
+	return !slices.ContainsFunc(t.own[task.Key()], func(r *history.Request) bool {
+		return r.From == take.From && !r.IsRead && r.Sent >= take.Sent && r.Response == history.ResponseOK
 	})
 }
 
