@@ -42,16 +42,27 @@ func (t tracer) explainsHang(r *history.Request, failed []model.Task) bool {
 // Suppose that one round silences three queries of a worker, and its charge. The queries time out, and their connections get closed.
 // A minute later, the connection of the charge is still open. So the charge lacks the timeout. If the fault has not aimed at a request,
 // the open one may also be a long poll, and is only a candidate.
-func (t tracer) byWaits(awaited []*history.Request) Symptom {
+func (t tracer) byWaits(awaited []*history.Request) (all []Symptom) {
 	s := t.symptom
 	hits := slices.DeleteFunc(slices.Clone(awaited), func(r *history.Request) bool { return r.Outcome == "" })
-	if len(t.names(hits)) == 1 && len(unaimed(t.suspects)) == 0 {
-		return s.interruptedBy(t.interruption(hits[0], t.taskOf(hits[0])))
+	names := t.names(hits)
+	if (len(names) == 1 || t.emptyOnePool(names)) && len(unaimed(t.suspects)) == 0 {
+		for _, name := range names {
+			hit := hits[slices.IndexFunc(hits, func(r *history.Request) bool { return t.Name(r) == name })]
+			all = append(all, s.interruptedBy(t.interruption(hit, t.taskOf(hit))))
+		}
+		return all
 	}
 	if len(hits) == 0 && len(unaimed(t.faults)) == 0 { // each caller has given up its hit, and hangs for another reason
-		return t.byFaults()
+		return []Symptom{t.byFaults()}
 	}
 	s.Awaited = t.names(awaited)
-	s.Candidates = []Candidates{{Requests: s.Awaited}}
-	return s
+	s.Candidates = []Candidates{{Requests: s.Awaited, Own: s.Awaited}}
+	return []Symptom{s}
+}
+
+// emptyOnePool reports whether so many requests of one link lack a timeout that the link is to blame for an outage.
+func (t tracer) emptyOnePool(requests []string) bool {
+	isOfOtherLink := func(request string) bool { return linkOf(request) != linkOf(requests[0]) }
+	return t.symptom.Checker == RecoveryTimeCheck && len(requests) >= requestsOfLink && !slices.ContainsFunc(requests, isOfOtherLink)
 }

@@ -69,7 +69,7 @@ func TestAwaitedRequestIsOnlyACandidateOfAFaultOnLinks(t *testing.T) {
 	s := b.run("credit").fail().undoneWork()
 	diff(t, "", s.Request)
 	diff(t, []string{workerCredit}, s.Awaited)
-	diff(t, []metrics.Candidates{{Requests: []string{workerCredit}}}, s.Candidates)
+	diff(t, []metrics.Candidates{{Requests: s.Awaited, Own: s.Awaited}}, s.Candidates)
 }
 
 func TestJobInHandLinksAKillToTheWorker(t *testing.T) {

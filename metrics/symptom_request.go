@@ -48,7 +48,7 @@ func traced(m *model.Model, s Symptom) []Symptom {
 	s.Met = t.hitsOf(tasks)
 	t.symptom = s
 	if awaited := t.awaited(tasks); len(awaited) > 0 {
-		return []Symptom{t.byWaits(awaited)}
+		return t.byWaits(awaited)
 	}
 	if !areKnown || s.hasQuietRole() { // a stuck worker also fails the operations that no fault has met
 		return []Symptom{t.byFaults()}
