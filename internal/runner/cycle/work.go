@@ -110,7 +110,6 @@ func (w *workChecker) awaitAll(ctx context.Context, pending []*pendingInvariant,
 	began := w.rec.elapsed()
 	changes := w.audit.backlog.changes()
 	allowance := w.audit.backlog.allowance()
-	patience += min(allowance, maxBacklogTime)
 	idleFrom := history.Unbounded
 	for now := began; ; now = w.rec.elapsed() {
 		w.lag = now - began
@@ -118,13 +117,17 @@ func (w *workChecker) awaitAll(ctx context.Context, pending []*pendingInvariant,
 			return false
 		}
 		pending = w.dropDecided(pending)
+		var extra time.Duration // an invariant that may only need more load would wait in vain
+		if slices.ContainsFunc(pending, func(p *pendingInvariant) bool { return p.isJudged }) {
+			extra = min(allowance, maxBacklogTime)
+		}
 		switch {
 		case len(pending) == 0:
 			w.freshFrom = began
 			w.audit.backlog.done.Store(changes)
 			return true
-		case now-idleFrom >= patience:
-			if allowance <= maxBacklogTime {
+		case now-idleFrom >= patience+extra:
+			if extra == allowance {
 				w.audit.backlog.done.Store(changes)
 			}
 			return w.giveUp(ctx, pending, idleFrom, allowance)
@@ -132,7 +135,7 @@ func (w *workChecker) awaitAll(ctx context.Context, pending []*pendingInvariant,
 			direct.SendRetries(ctx)
 			idleFrom = w.rec.elapsed()
 		}
-		left := patience - max(0, w.rec.elapsed()-idleFrom)
+		left := patience + extra - max(0, w.rec.elapsed()-idleFrom)
 		wait.Sleep(ctx, min(max(minWorkPause, (now-began)/2), pauseAfter(pending[0].last), left))
 	}
 }
