@@ -9,6 +9,7 @@ import (
 	"chaosctl/internal/input/faultexpr"
 	"chaosctl/internal/metrics/owed"
 	"chaosctl/internal/metrics/profile"
+	"chaosctl/internal/runner/schedule"
 	"chaosctl/metrics"
 )
 
@@ -19,6 +20,8 @@ const (
 	shortestOutage = 7 * time.Second
 	// An outage takes at most one in so many parts of a search.
 	outageShare = 4
+	// idleTime lets the clients slow down after a burst, and the workers finish it.
+	idleTime = 2 * time.Second
 	// firstOutages is an activity without tries in depth, so that other long faults do not pay for it.
 	firstOutages = "outages"
 )
@@ -98,16 +101,33 @@ func (o *outages) addOutages(role string) {
 	o.table.add(outageOf("longer outage of "+role, restart, members, longer), waiting, "leases", role)
 	if o.isBehindWorkers(role) {
 		o.addBacklogFor(role)
+	} else {
+		o.addOnce(outageOf("outage of "+role, restart, members, o.duration()), profiling)
+	}
+	o.addIdleOutage(role, restart)
+}
+
+// addIdleOutage begins after the burst. An idle worker waits in a blocking request, and reconnects through other code than a busy one.
+func (o *outages) addIdleOutage(role string, restart *kind) {
+	isWorker := func(caller string) bool { return !o.serves(caller) && !o.cluster.holdsData(caller) }
+	if o.IsRestless || !slices.ContainsFunc(o.callers(role), isWorker) {
 		return
 	}
-	o.addOnce(outageOf("outage of "+role, restart, members, o.duration()), profiling)
+	members := o.cluster.members(role)
+	t := outageOf("idle outage of "+role, restart, members, o.duration())
+	t.burst = o.tuning.LightBurst
+	t.write = func(m *move) {
+		m.putOn(schedule.OnIdle, m.lasting(m.aimed(restart.first(), nodeSet(members)), o.duration()), idleTime)
+	}
+	o.addOnce(t, early)
 }
+
+func (o *outages) serves(role string) bool { return o.Roles.Of(o.cluster.members(role)[0]).Serves }
 
 // isBehindWorkers reports whether only roles that serve no client call a dependency. Its work then piles up while it is down.
 func (o *outages) isBehindWorkers(role string) bool {
-	serves := func(name string) bool { return o.Roles.Of(o.cluster.members(name)[0]).Serves }
 	callers := o.callers(role)
-	return len(callers) > 0 && !serves(role) && !slices.ContainsFunc(callers, serves)
+	return len(callers) > 0 && !o.serves(role) && !slices.ContainsFunc(callers, o.serves)
 }
 
 // addHang follows the cycles for the guarantees, because it needs no restart.

@@ -79,3 +79,7 @@ func TestStandbyMayConnectLate(t *testing.T) {
 		}
 	}
 }
+
+func TestDependencyOfAWorkerAlsoEndsWhileThatIsIdle(t *testing.T) {
+	application().run(t, thorough(t, 1, 5, applicationRoles()), 40).want(t, `(?m)^on idle after 2s kill\(node=2,down=12s\) with`)
+}
