@@ -31,7 +31,7 @@ func (r *run) execute(ctx context.Context) error {
 	var changed <-chan struct{}
 	var ticks <-chan time.Time
 	room := newHeadroom()
-	room.awaitsStarts = r.plan.isSearch() && r.plan.Search.Surveys
+	room.awaitsStarts = r.plan.isSearch() && r.plan.Search.Surveys && r.plan.Service.Roles.AreDifferent()
 	if r.plan.Elastic {
 		room.perCore = maxRepeatsPerCore
 	}
