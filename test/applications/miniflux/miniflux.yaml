@@ -24,3 +24,7 @@ operations:
     - PUT /v1/feeds/{{.Values.id}}/mark-all-as-read
 invariants:
   feeds_are_kept: {each: subscribe, request: "GET /v1/feeds/{{.Values.id}}/entries", result: '.total == 3 and .entries[0].feed.title == $operation.key'}
+known:
+  - signature: "outage: no response"
+    request: "web → db: *"
+    note: queries have no timeout, so 20 silent connections empty the pool until TCP keep-alive ends them
