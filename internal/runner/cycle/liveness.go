@@ -85,6 +85,7 @@ func (l *livenessChecker) config(namespace string) liveness.Config {
 		IsBrief:      l.past.hasFinished && l.past.wasShort && !l.plan.isGenerated,
 		IsSparse:     l.plan.hasBursts(),
 		IsPaced:      s.Rate > 0,
+		IsSurvey:     l.plan.observes == profile.Operations && s.Rate == 0,
 		Elapsed:      l.rec.elapsed,
 		Owing:        l.duty.owing,
 		Survivors:    l.duty.survivors,
@@ -96,9 +97,6 @@ func (l *livenessChecker) config(namespace string) liveness.Config {
 }
 
 func (l *livenessChecker) takesSample() bool {
-	if l.plan.observes == profile.Operations { // the survey has just repeated each operation, and all other cycles wait for it
-		return false
-	}
 	if l.plan.schedule.Work >= slowWork {
 		return false
 	}

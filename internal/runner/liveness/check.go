@@ -45,7 +45,8 @@ func (c *check) tryAll(ctx context.Context) {
 		c.probeReplicas(ctx)
 	}
 	isSuspect := c.hasRelapse()
-	if (isSuspect || c.wantsSample()) && !c.await(ctx, samples(c.config, tasks, isSuspect)) {
+	needsSample := !c.config.IsSurvey && (isSuspect || c.wantsSample())
+	if needsSample && !c.await(ctx, samples(c.config, tasks, isSuspect)) {
 		return
 	}
 	c.retry(ctx, list, unresolved(c.sinceRecovery()))

@@ -35,6 +35,9 @@ type Config struct {
 	IsBrief  bool          // as in load.Check
 	IsSparse bool          // periods are many and short: the first check begins later, and a failed one is not repeated
 	IsPaced  bool          // the interval also follows a success
+	// IsSurvey leaves out the checks during the load, which would disturb its measurements. It also leaves out the sample, because a
+	// survey raises its load until requests fail.
+	IsSurvey bool
 
 	Elapsed func() time.Duration
 	// Owing returns the nodes that owe service now. Survivors returns those that would without the active faults.
@@ -193,7 +196,7 @@ func (m *Monitor) isDue() bool {
 	if m.period.checkedAt != history.Never {
 		due = m.period.checkedAt + m.config.repeatDelay()
 	}
-	return len(m.period.owing) > 0 && m.config.Elapsed() >= due
+	return !m.config.IsSurvey && len(m.period.owing) > 0 && m.config.Elapsed() >= due
 }
 
 // checkPeriod reports whether the period has lasted until the end of the check.

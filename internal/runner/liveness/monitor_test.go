@@ -111,3 +111,20 @@ func TestDeclinedOperationIsUnserved(t *testing.T) {
 		})
 	}
 }
+
+func TestSurveyIsLeftUndisturbed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newService(after(500, func(c call) bool { return orders(c) && c.number == 4 }))
+		config := s.config()
+		config.IsSurvey = true
+		m := Start(t.Context(), config)
+		s.faultAt = s.elapsed()
+		stop := m.Watch(t.Context())
+		time.Sleep(testLimit)
+		m.Await(t.Context())
+		stop()
+		if len(s.checks) != 2 || s.counts["order"] >= minCleanSize {
+			t.Errorf("got %d checks with %d orders, want one before the load and one after it, and no sample", len(s.checks), s.counts["order"])
+		}
+	})
+}
