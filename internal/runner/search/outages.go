@@ -141,10 +141,14 @@ func (o *outages) addHang(role string, k *kind) {
 	o.hanging[o.table.add(t, observing)] = role
 }
 
-// addBacklog takes the record of a try. If the service has mostly accepted changes while a dependency hung, it buffers them.
+// addBacklog takes the record of a try. If the service has mostly accepted changes while a dependency hung, it buffers them. An optional
+// role is an exception, because the service just goes on without it.
 func (o *outages) addBacklog(tried *target, r metrics.Record) {
 	role, isHang := o.hanging[tried]
-	if isHang && r.FaultCoverage != nil && 2*r.FaultCoverage.Acked > r.FaultCoverage.Contained {
+	if !isHang || o.Roles.Of(o.cluster.members(role)[0]).Optional {
+		return
+	}
+	if r.FaultCoverage != nil && 2*r.FaultCoverage.Acked > r.FaultCoverage.Contained {
 		o.addBacklogFor(role)
 	}
 }

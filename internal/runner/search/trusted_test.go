@@ -61,6 +61,16 @@ func TestOnlyADependencyBehindABufferGetsABacklog(t *testing.T) {
 	}
 }
 
+func TestOptionalRoleGetsNoBacklog(t *testing.T) {
+	roles := append(applicationRoles(), history.Role{Name: "cache", Count: 1, Trusted: true, Optional: true})
+	c := application()
+	c.buffersDuring = "pause(node=5"
+	firstClusters(t, c, roles).want(t, `(?m)^pause\(node=5,for=12s\) with`)
+	if slices.Contains(c.seen, "backlog for cache: kill") {
+		t.Error("the cache gets a backlog, although the service only goes on without it")
+	}
+}
+
 func TestDependencyWithAStandbyFailsOverEarly(t *testing.T) {
 	roles := applicationRoles()
 	roles[1].Count = 2
