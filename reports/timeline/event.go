@@ -73,9 +73,10 @@ type Event struct {
 	// Priority is the position of an event among those that tell the story of a failure, from 1. Other events have 0.
 	Priority int `json:"-"`
 
-	index *int                    // of an operation
-	file  string                  // of Disk
-	ends  map[time.Duration]place // when a reading of each place ended
+	index     *int                    // of an operation
+	file      string                  // of Disk
+	offenders []string                // of Audit, if they are known
+	ends      map[time.Duration]place // when a reading of each place ended
 }
 
 // Shown is the part of a node's contents that an event is about.

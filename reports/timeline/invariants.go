@@ -25,11 +25,12 @@ func audits(h *history.History, f metrics.Finding) (events []Event) {
 		if held != nil {
 			events = append(events, event(held, " holds", "the last time that it held"))
 		}
-		detail := " is broken"
+		decisive := event(broken, " is broken", cmp.Or(v.Condition, "success")+" is required")
 		if named := broken.Offenders; named != nil {
-			detail += " by " + strings.Join(named.Keys[:min(len(named.Keys), storyOperations)], ", ")
+			decisive.offenders = named.Keys[:min(len(named.Keys), storyOperations)]
+			decisive.Detail += " by " + strings.Join(decisive.offenders, ", ")
 		}
-		events = append(events, event(broken, detail, cmp.Or(v.Condition, "success")+" is required"))
+		events = append(events, decisive)
 	}
 	return slices.Concat(events, failedRuns(h, f), wrongResponse(h, f))
 }

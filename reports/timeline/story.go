@@ -58,6 +58,7 @@ func (t *Timeline) addStory(h *history.History, passed *PassedKinds) {
 	t.prioritizeFaults(focus)
 	t.prioritizeDiskFaults(h, focus)
 	t.prioritizeCalls(focus)
+	t.prioritizeOffender()
 	t.markNeedless()
 	t.Events = slices.Concat(t.Events, lossEvents(t.Failures), diskEvents(t.Failures[0]), requestEvents(t.Failures[0]),
 		t.outputEvents(h, passed, focus), t.namedEvents(h))
@@ -134,6 +135,15 @@ func (t *Timeline) prioritizeDiskFaults(h *history.History, focus time.Duration)
 		if i := slices.IndexFunc(t.Events, func(e Event) bool { return e.Fault == w.Fault && e.At == Offset(w.InjectStarted) }); i >= 0 {
 			t.Events[i].Priority = firstPriority
 		}
+	}
+}
+
+// prioritizeOffender keeps the operation that a story explains, if the decisive event is the response of an invariant.
+func (t *Timeline) prioritizeOffender() {
+	hasOffenders := slices.ContainsFunc(t.Events, func(e Event) bool { return len(e.offenders) > 0 })
+	first := slices.IndexFunc(t.Events, func(e Event) bool { return e.Kind == Write })
+	if hasOffenders && t.Key != "" && first >= 0 {
+		t.Events[first].Priority = firstPriority
 	}
 }
 
@@ -285,12 +295,13 @@ func (t *Timeline) namedEvents(h *history.History) (events []Event) {
 	return prioritize(events, storyOperations)
 }
 
-// addKeysTo adds the words of an event that may be keys. A key may follow a prefix with a dot.
+// addKeysTo adds the offenders of an event, or else its words that may be keys. A key may follow a prefix with a dot.
 func (e Event) addKeysTo(words map[string]bool) {
+	text := cmp.Or(strings.Join(e.offenders, " "), e.Detail+" "+e.Data)
 	isGap := func(r rune) bool {
 		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("-_.", r)
 	}
-	for word := range strings.FieldsFuncSeq(e.Detail+" "+e.Data, isGap) {
+	for word := range strings.FieldsFuncSeq(text, isGap) {
 		for rest, hasMore := strings.Trim(word, "."), true; hasMore && rest != ""; _, rest, hasMore = strings.Cut(rest, ".") {
 			words[rest] = true
 		}

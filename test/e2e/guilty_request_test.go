@@ -62,10 +62,23 @@ func TestStoryHasTheRequestsOfTheMissingOperation(t *testing.T) {
 		t.Fatalf("the failure names %q: %s", f.Keys, f.Reason)
 	}
 	shown := p.run(t, currentUser(), "show", "runs/lost").stdout
-	for _, want := range []string{"POST /note/*  (hit: request lost)", "all_are_booked is broken by " + f.Keys[0]} {
+	for _, want := range []string{"POST /note/*  (hit: request lost)", "all_are_booked is broken by " + f.Keys[0], "PUT /note/" + f.Keys[0]} {
 		if !strings.Contains(shown, want) {
 			t.Errorf("the story lacks %q:\n%s", want, shown)
 		}
+	}
+	if strings.Count(shown, `"request":"PUT `) != 1 {
+		t.Errorf("the story has other operations:\n%s", shown)
+	}
+}
+
+func TestChainGoesOnWithAnotherUserAfterALockout(t *testing.T) {
+	t.Parallel()
+	round := `on operation "credit" reset_connections(request="POST /credit/*",count=2,for=4s)`
+	chain := round + " then at once " + round + ` then at once on operation "note" reset_connections(request="POST /note/*",count=1,for=4s)`
+	s := bankProject(t).runBank(1, "lockout+note", "--cycles", "1", "--schedule", chain+" with(burst=1,clients=1)")
+	if got := s.Failures[0].Request; got != "api → ledger: POST /note/*" {
+		t.Errorf("the failure is at %q", got)
 	}
 }
 

@@ -26,6 +26,8 @@ type Bursts struct {
 	*Part
 	size int // the changes with which a round begins
 
+	soloClient int // only SendAlone uses it
+
 	stateMu    sync.Mutex    // guards the fields below
 	progressed chan struct{} // closed and replaced when they change
 	pending    int           // changes that the burst has yet to send

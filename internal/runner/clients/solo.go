@@ -2,10 +2,12 @@ package clients
 
 import (
 	"context"
+	"net/http"
 	"slices"
 	"sync"
 	"time"
 
+	"chaosctl/cluster"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 )
@@ -19,16 +21,34 @@ func (b *Bursts) Rest(ctx context.Context) bool {
 	return b.await(ctx, func() bool { return b.inFlight == 0 })
 }
 
-// SendAlone lets the first client run one of Workload.Operations. For any other name, the workload chooses. Call it after Rest.
+// SendAlone lets one client run one of Workload.Operations. For any other name, the workload chooses. Call it after Rest.
 // It returns false if the part has no operation left. Closing giveUp ends the search for a leader.
+//
+// A service may lock a user out for a while after a failed request. So if it refuses the workload's choice in an expected way, another
+// client takes over. After any other failure the client stays, because it may be broken for good.
 func (b *Bursts) SendAlone(ctx context.Context, name string, giveUp <-chan struct{}) (op history.Operation, isSent bool) {
 	var index int
 	b.update(func() { index, isSent = b.take() })
 	if !isSent {
 		return op, false
 	}
-	op = b.performWith(ctx, load.Call{Index: index}, giveUp, b.beginner(name))
+	var isExpectedRefusal bool
+	op = b.performWith(ctx, load.Call{Index: index, Client: b.soloClient}, giveUp, func(c load.Call) load.Request {
+		r := b.beginner(name)(c)
+		send := r.Send
+		r.Send = func(ctx context.Context, n cluster.NodeConfig, sent func()) load.Result {
+			result := send(ctx, n, sent)
+			isExpectedRefusal = result.Outcome == cluster.Refused && (result.IsListed || result.Code == http.StatusTooManyRequests)
+			return result
+		}
+		return r
+	})
 	b.addResult(op)
+	if isExpectedRefusal && !slices.Contains(b.config.Workload.Operations, name) {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		b.soloClient = b.takeClient()
+	}
 	return op, true
 }
 

@@ -92,7 +92,7 @@ func (s *soloRounds) wouldMiss(round schedule.Round) bool {
 	return isAimed && wasTried && !wasHit
 }
 
-// awaitSoloAck takes the place of a burst before a round whose operation runs alone. It reports whether the first client has been served.
+// awaitSoloAck takes the place of a burst before a round whose operation runs alone. It reports whether that client has been served.
 // If that takes long, the liveness check takes over, because only its wait can prove an outage.
 func (c *chain) awaitSoloAck(ctx context.Context, bursts *clients.Bursts, hasFailed func() bool) bool {
 	if c.trySoloAck(ctx, bursts, cmp.Or(c.solo.last, schedule.AnyOperation), hasFailed) {

@@ -1,7 +1,7 @@
 """bank.py api LEDGER BUGS | ledger: an API that books at a ledger.
 
 The bugs are words. With credit or debit, that request is repeated under a new token. With note, its error is ignored. With looks, the
-API asks the ledger before it repeats a request.
+API asks the ledger before it repeats a request. With lockout, it refuses a user after a failed booking.
 """
 
 import http.client
@@ -10,6 +10,7 @@ import sys
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 tokens = {}
+locked = set()
 
 
 def call(method, path):
@@ -47,9 +48,14 @@ class Handler(BaseHTTPRequestHandler):
         self.wfile.write(body)
 
     def do_PUT(self):
+        user = self.headers["X-User"]
+        if user in locked:
+            return self.respond(423, {})
         try:
             book(*self.path.split("/")[1:])
         except OSError:
+            if "lockout" in sys.argv[3]:
+                locked.add(user)
             return self.respond(503, {})
         return self.respond(200, {})
 
