@@ -64,6 +64,9 @@ type Diagnosis struct {
 
 // isAbout takes a symptom as it is stored. Tracing it to a request may have changed its scope since.
 func (d Diagnosis) isAbout(s Symptom) bool {
+	if d.Narrowing != nil {
+		return s.Signature.WithAnyMessage() == d.Signature
+	}
 	return s.Signature == d.Signature && (s.Overlaps(d.Scope) || len(s.Candidates) > 0 && d.Request != "")
 }
 

@@ -66,7 +66,7 @@ func (i Interruption) String() string {
 	return strings.TrimSpace(before + " " + i.Request + " " + after)
 }
 
-// interruptedBy returns a symptom that has been traced to a request. A crash in an own function needs no more to identify it.
+// interruptedBy returns a symptom that has been traced to a request.
 func (s Symptom) interruptedBy(i Interruption) Symptom {
 	s.Interruption = &i
 	s.Candidates = nil
@@ -82,9 +82,7 @@ func (s Symptom) interruptedBy(i Interruption) Symptom {
 		s.Title = message.OneLine(i.Operation) + " breaks " + s.Checker
 	}
 	s.Title += " " + i.String()
-	if !s.hasFrame() {
-		s.Request = i.Request
-	}
+	s.Request = i.Request
 	return s
 }
 

@@ -26,8 +26,8 @@ func (k KnownFailure) matches(r Record, s Symptom, entries []KnownFailure) bool 
 	if !k.mayMatch(r, s) {
 		return false
 	}
-	if k.Request != "" {
-		return s.Request != "" || areAllOwn(s, entries)
+	if k.Request != "" { // the function of a crash links it to the candidate that has crashed there before
+		return s.Request != "" || s.hasFrame() || areAllOwn(s, entries)
 	}
 	if s.Message != "" || slices.Contains(k.Faults, noFault) {
 		return true

@@ -15,7 +15,8 @@ type proposal struct {
 	kinds   []string // all by which an entry can name its faults
 	isGuess bool     // it names several faults of a chain, which no trial has told apart
 
-	roles []string // that its suspects have hit
+	roles      []string // that its suspects have hit
+	candidates []string // of a crash in an own function, whose entry for any of these requests accepts it
 
 	hasOperations bool // it is about the data of operations, and no outage or crash
 }
@@ -33,7 +34,12 @@ func proposalsFor(r Record, s Symptom) (all []proposal) {
 	if s.Request != "" {
 		return []proposal{own.atRequest(r, s)}
 	}
-	if s.Message != "" {
+	if len(s.Candidates) > 0 && s.hasFrame() {
+		own.candidates = s.Candidates[0].Requests
+	}
+	// A library has the same message for all requests, so that alone would also accept the crashes at other ones.
+	mayBeAtAnyRequest := s.Checker == unexpectedExitCheck && len(s.Candidates) > 0 && !s.hasFrame()
+	if s.Message != "" && !mayBeAtAnyRequest {
 		if r.Family == "" && !genericError.MatchString(s.Message) { // the workload decides whether a write or an overwrite meets it
 			own.Operation = ""
 		}
@@ -69,6 +75,7 @@ func proposalsFor(r Record, s Symptom) (all []proposal) {
 
 // atRequest names faults only if the request does not explain all failed operations.
 func (p proposal) atRequest(r Record, s Symptom) proposal {
+	p.Signature = s.Signature.WithAnyMessage()
 	p.Disk = ""
 	p.hasOperations = s.Message == "" && s.Checker != RecoveryTimeCheck && !isCrash(s)
 	if !s.IsUnlinked {
@@ -95,6 +102,9 @@ func (p proposal) naming(kinds []string) proposal {
 
 // replaces reports whether an entry makes another one needless. Trials will show that for a chain that has its faults.
 func (p proposal) replaces(other proposal) bool {
+	if p.Signature.Matches(other.Signature) && slices.ContainsFunc(other.candidates, p.acceptsAnyFaultAt) {
+		return true
+	}
 	if other.isGuess && !p.isGuess {
 		other.Disk = ""
 	}
@@ -155,8 +165,8 @@ func (all proposals) needed() (kept []proposal) {
 	rank := func(p proposal) []int {
 		isOfLink := strings.HasSuffix(p.Request, ": "+anyRequest)
 		return []int{
-			countIf(p.isGuess), len(p.kinds), countIf(p.Request != ""), countIf(!isOfLink), -strings.Count(p.Request, "*"),
-			countIf(p.Role != ""), countIf(p.Writes == ""), countIf(p.Scope != p.of.scope),
+			countIf(p.isGuess), countIf(len(p.candidates) > 0), len(p.kinds), countIf(p.Request != ""), countIf(!isOfLink),
+			-strings.Count(p.Request, "*"), countIf(p.Role != ""), countIf(p.Writes == ""), countIf(p.Scope != p.of.scope),
 		}
 	}
 	byRank := func(a, b proposal) int {

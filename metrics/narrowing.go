@@ -53,7 +53,7 @@ func Controls(r Record, s Symptom) map[string]history.FaultWindow {
 
 func narrowingOf(r Record, s Symptom) Narrowing {
 	for _, d := range r.Diagnoses {
-		if d.Narrowing != nil && d.Signature == s.Signature {
+		if d.Narrowing != nil && d.Signature == s.Signature.WithAnyMessage() {
 			return *d.Narrowing
 		}
 	}

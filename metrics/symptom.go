@@ -17,10 +17,22 @@ type Signature string
 const framePrefix = " (in "
 
 // Matches reports whether two signatures belong to one failure. They must be equal, except that one may lack the function of a
-// crash, as in records of earlier releases. A redacted credential equals any word, because they did not detect it.
+// crash, as in records of earlier releases. A redacted credential equals any word, because they did not detect it. The result of
+// WithAnyMessage matches all crashes that have that result.
 func (s Signature) Matches(other Signature) bool {
 	equal := func(a, b Signature) bool { return message.EqualIfRedacted(string(a), string(b), secret.Marker) }
-	return equal(s, other) || equal(s.withoutFrame(), other) || equal(s, other.withoutFrame())
+	isPattern := s == other.WithAnyMessage() || other == s.WithAnyMessage()
+	return isPattern || equal(s, other) || equal(s.withoutFrame(), other) || equal(s, other.withoutFrame())
+}
+
+// WithAnyMessage replaces the message of a crash with *, and keeps its function. Other signatures stay as they are. A caller that does
+// not catch the errors of a request crashes with another message for each outcome, such as "connection reset" or "deadlock detected".
+func (s Signature) WithAnyMessage() Signature {
+	const crashPrefix = "crash: "
+	if !strings.HasPrefix(string(s), crashPrefix) {
+		return s
+	}
+	return crashPrefix + "*" + s[len(s.withoutFrame()):]
 }
 
 func (s Signature) withoutFrame() Signature {

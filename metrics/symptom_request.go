@@ -132,11 +132,12 @@ func (t tracer) byOperations(tasks []model.Task) (all []Symptom, areLinked bool)
 	open := t.symptom
 	for _, task := range tasks {
 		own := slices.DeleteFunc(slices.Clone(interrupted), func(r *history.Request) bool { return !t.IsOwn(r, task) })
-		linked := own
-		if len(own) == 0 {
-			linked = slices.DeleteFunc(slices.Clone(interrupted), func(r *history.Request) bool { return !t.MayServe(r, task) })
+		keyless := slices.DeleteFunc(slices.Clone(interrupted), func(r *history.Request) bool { return !t.MayServe(r, task) })
+		linked := preferring(keyless, isRecent)
+		if len(own) > 0 { // its own request may be harmless, if a worker's has lost the job later
+			rivals := slices.DeleteFunc(keyless, func(r *history.Request) bool { return r.Outcome == "" || !isRecent[r] })
+			linked = slices.Concat(preferring(own, isRecent), rivals)
 		}
-		linked = preferring(linked, isRecent)
 		exposed, isBlind := t.exposed(task)
 		names := t.names(slices.Concat(linked, exposed))
 		hit := slices.IndexFunc(linked, func(r *history.Request) bool { return r.Outcome != "" })
@@ -209,8 +210,8 @@ func (t tracer) byFaults() Symptom {
 	for _, w := range others {
 		interrupted = append(interrupted, t.Exposed(w, nil)...)
 	}
-	if len(interrupted) > 0 && !s.hasFrame() {
-		s.Candidates = []Candidates{{Requests: t.names(interrupted), IsBlind: true}}
+	if len(interrupted) > 0 {
+		s.Candidates = []Candidates{{Requests: t.names(interrupted), IsBlind: !s.hasFrame()}}
 	}
 	return s
 }

@@ -273,3 +273,46 @@ func TestStoredFailureKeepsTheReproducerOfItsRequest(t *testing.T) {
 	again := metrics.Summarize(metrics.CampaignInfo{Reproduced: stored}, records).Failures
 	diff(t, []string{"0.yaml", "1.yaml"}, []string{again[0].Reproducer, again[1].Reproducer})
 }
+
+// outageAt returns a cycle whose outage has been traced to a request.
+func outageAt(request string, known ...metrics.KnownFailure) metrics.Record {
+	outage := metrics.Symptom{
+		Checker: metrics.RecoveryTimeCheck, Signature: "outage: no response", Title: "It does not recover",
+		Scope: metrics.Scope{Request: request}, Interruption: &metrics.Interruption{Request: request, Outcome: "request lost"},
+	}
+	finding := metrics.Finding{Checker: outage.Checker, Verdict: metrics.Fail, Gating: true}
+	r := metrics.Record{Cycle: 1, Verdict: metrics.Fail, Findings: []metrics.Finding{finding}, Symptoms: []metrics.Symptom{outage}}
+	r.Known = metrics.MatchKnown(known, r)
+	return r
+}
+
+func TestOutagesAtThreeRequestsGetOneEntryForTheirLink(t *testing.T) {
+	t.Parallel()
+	records := []metrics.Record{outageAt(atCredit), outageAt(atDebit)}
+	diff(t, 2, len(problemsOf(records...)))
+	records = append(records, outageAt("api → db: BEGIN"))
+	problems := problem.List(metrics.Summarize(metrics.CampaignInfo{}, records))
+	if len(problems) != 1 || len(problems[0].Entries) != 1 {
+		t.Fatalf("the problems are %+v", problems)
+	}
+	entry := problems[0].Entries[0]
+	diff(t, "api → db: *", entry.Request)
+	diff(t, true, metrics.HasOnlyKnownFailures(outageAt("api → db: COMMIT", entry)))
+	diff(t, false, metrics.HasOnlyKnownFailures(outageAt("api → cache: GET *", entry)))
+}
+
+func TestOwnRequestIsOnlyACandidateBesideAWorkersHit(t *testing.T) {
+	t.Parallel()
+	b := newBank(true).run("credit").loseResponse().fail().run("take")
+	b.Requests[len(b.Requests)-1].Keys = nil
+	b.byWorker().loseResponse().FaultWindows[1].Requests[0].From = workerNode
+	s := b.undoneWork()
+	diff(t, "", s.Request)
+	diff(t, []metrics.Candidates{{Requests: []string{atCredit, "worker → db: INSERT INTO take"}, Own: []string{atCredit}, Operation: "credit"}}, s.Candidates)
+}
+
+func TestWriteAndItsCommitAreOneProblem(t *testing.T) {
+	t.Parallel()
+	diff(t, 1, len(problemsOf(outageAt(atCredit), outageAt("api → db: COMMIT after INSERT INTO credit"))))
+	diff(t, 2, len(problemsOf(outageAt(atDebit), outageAt("api → db: COMMIT after INSERT INTO credit"))))
+}

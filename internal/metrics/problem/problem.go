@@ -107,6 +107,9 @@ func merge(groups [][]metrics.Failure, belong func(earlier, later metrics.Failur
 
 // isRepeatedBy reports whether a failure would also appear at the faults of a harsher one.
 func isRepeatedBy(mild, harsh metrics.Failure) bool {
+	if isSameCrash(mild, harsh) {
+		return true
+	}
 	if mild.Signature == "" || !mild.Signature.Matches(harsh.Signature) {
 		return false
 	}
@@ -115,7 +118,7 @@ func isRepeatedBy(mild, harsh metrics.Failure) bool {
 	case needsNoFault && harsh.Request != "" && mild.Operation == harsh.Operation:
 		return true
 	case mild.Request != "" || harsh.Request != "":
-		return mild.Request == harsh.Request
+		return mild.Request == harsh.Request || commits(mild.Request, harsh.Request) || commits(harsh.Request, mild.Request)
 	case !mild.Overlaps(metrics.Scope{Role: harsh.Role}):
 		return false
 	case harsh.Role != "" && needsNoFault:
@@ -132,6 +135,25 @@ func isRepeatedBy(mild, harsh metrics.Failure) bool {
 	return !harsh.Cause.Shown || mild.Cause.Harshness > int(harshness.Running)
 }
 
+// isSameCrash reports whether two crashes are at one request, whatever their messages. With an own function, they may also be at
+// different requests of a link, and one of them may lack its request.
+func isSameCrash(a, b metrics.Failure) bool {
+	pattern := a.Signature.WithAnyMessage()
+	if pattern == a.Signature || pattern != b.Signature.WithAnyMessage() || a.Request == "" && b.Request == "" {
+		return false
+	}
+	hasFunction := strings.HasSuffix(string(pattern), ")")
+	linkOfA, _, _ := strings.Cut(a.Request, ": ")
+	linkOfB, _, _ := strings.Cut(b.Request, ": ")
+	return a.Request == b.Request || hasFunction && (linkOfA == linkOfB || a.Request == "" || b.Request == "")
+}
+
+// commits reports whether a request is the commit after another one. One handler of errors usually covers both.
+func commits(commit, write string) bool {
+	link, name, _ := strings.Cut(write, ": ")
+	return write != "" && strings.HasPrefix(commit, link+": ") && strings.HasSuffix(commit, " after "+name)
+}
+
 // joinLinks joins the outages or crashes with one signature, if they happen at so many requests that their link is to blame.
 func joinLinks(groups [][]metrics.Failure) [][]metrics.Failure {
 	var ofLinks []metrics.KnownFailure
@@ -140,7 +162,7 @@ func joinLinks(groups [][]metrics.Failure) [][]metrics.Failure {
 	}
 	return merge(groups, func(a, b metrics.Failure) bool {
 		return a.Request != "" && b.Request != "" && slices.ContainsFunc(ofLinks, func(k metrics.KnownFailure) bool {
-			accepts := func(f metrics.Failure) bool { return k.Signature == f.Signature && k.Overlaps(f.Scope) }
+			accepts := func(f metrics.Failure) bool { return k.Signature == f.Signature.WithAnyMessage() && k.Overlaps(f.Scope) }
 			return k.Request != "" && accepts(a) && accepts(b)
 		})
 	})

@@ -15,7 +15,7 @@ import (
 	"chaosctl/reports"
 )
 
-// requestFacts records, for one signature, which requests have caused the failure and which have passed.
+// requestFacts records, for one signature with any message, which requests have caused the failure and which have passed.
 type requestFacts struct {
 	guilty   []metrics.Interruption
 	passed   map[reproducer.Try]bool    // without their operations and durations
@@ -64,7 +64,7 @@ func (f *requestFacts) narrowing(known []metrics.KnownFailure) *metrics.Narrowin
 // learn adds the guilty and the passed requests of a cycle or a trial.
 func (f *requestFacts) learn(r metrics.Record, signature metrics.Signature) {
 	for _, s := range r.Symptoms {
-		if s.Signature == signature && s.Interruption != nil && !s.IsUnlinked && !f.isGuilty(s.Interruption.Request) {
+		if s.Signature.WithAnyMessage() == signature && s.Interruption != nil && !s.IsUnlinked && !f.isGuilty(s.Interruption.Request) {
 			f.guilty = append(f.guilty, metrics.Interruption{
 				Request: s.Interruption.Request, Outcome: s.Interruption.Outcome, Operation: s.Interruption.Operation,
 			})
@@ -219,6 +219,7 @@ func (r *reducer) entriesForRequests(s metrics.Symptom) []metrics.KnownFailure {
 }
 
 func (r *reducer) factsOf(signature metrics.Signature) *requestFacts {
+	signature = signature.WithAnyMessage()
 	if r.facts[signature] != nil {
 		return r.facts[signature]
 	}
@@ -235,12 +236,13 @@ func (r *reducer) factsOf(signature metrics.Signature) *requestFacts {
 // narrow stores the facts that trace a failure to a request. The verdict or the number of problems depends on them once a request is
 // known or guilty, so the trials then get the time that those for known failures have.
 func (j *reduction) narrow(record metrics.Record, s metrics.Symptom) error {
-	facts := j.factsOf(s.Signature)
+	signature := s.Signature.WithAnyMessage()
+	facts := j.factsOf(signature)
 	for stored, err := range reports.Records(j.plan.Dir) {
 		if err != nil {
 			break // the campaign may be writing the last line
 		}
-		facts.learn(stored, s.Signature)
+		facts.learn(stored, signature)
 	}
 	entries := j.entriesForRequests(s)
 	limit := min(j.causeBudget, causeLimit, time.Until(j.deadline))
@@ -253,6 +255,7 @@ func (j *reduction) narrow(record metrics.Record, s metrics.Symptom) error {
 	}
 	began := time.Now()
 	anywhere := s
+	anywhere.Signature = signature
 	anywhere.Scope = metrics.Scope{}
 	f.File = f.File.WithScope(anywhere.Scope)
 	(&narrower{&comparer{j.newTrials(f, limit), anywhere, j.cycles}, facts, record}).run()
@@ -260,8 +263,8 @@ func (j *reduction) narrow(record metrics.Record, s metrics.Symptom) error {
 		j.causeBudget -= time.Since(began)
 	}
 	j.diagnoses = slices.DeleteFunc(slices.Clone(j.diagnoses), func(d metrics.Diagnosis) bool {
-		return d.Narrowing != nil && d.Signature == s.Signature
+		return d.Narrowing != nil && d.Signature == signature
 	})
-	j.diagnoses = append(j.diagnoses, metrics.Diagnosis{Signature: s.Signature, Narrowing: facts.narrowing(entries)})
+	j.diagnoses = append(j.diagnoses, metrics.Diagnosis{Signature: signature, Narrowing: facts.narrowing(entries)})
 	return reports.WriteDiagnoses(j.plan.Dir, j.diagnoses)
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/repeat"
 	"chaosctl/internal/runner/reproducer"
 	"chaosctl/internal/tools/minimize"
@@ -21,8 +22,9 @@ const (
 	// causeLimit bounds the trials for the cause of one failure, and failFastLimit all of them after --fail-fast.
 	causeLimit    = time.Minute
 	failFastLimit = 15 * time.Second
-	// knownGrace lets the trials on which the verdict depends use a part of the margin after --for.
-	knownGrace = 15 * time.Second
+	// knownGrace lets the trials on which the verdict depends use the margin after --for, except the time to stop their nodes.
+	// The last cycles of a search end within that margin too, and need their trials as much as the first ones.
+	knownGrace = cycle.Margin - 5*time.Second
 )
 
 // reducer finds the cause of each new failure of a running campaign. In a search, it then minimizes the failure. Its jobs are
