@@ -162,7 +162,9 @@ func joinLinks(groups [][]metrics.Failure) [][]metrics.Failure {
 	}
 	return merge(groups, func(a, b metrics.Failure) bool {
 		return a.Request != "" && b.Request != "" && slices.ContainsFunc(ofLinks, func(k metrics.KnownFailure) bool {
-			accepts := func(f metrics.Failure) bool { return k.Signature == f.Signature.WithAnyMessage() && k.Overlaps(f.Scope) }
+			accepts := func(f metrics.Failure) bool {
+				return k.Signature == f.Signature.WithAnyMessage() && k.Overlaps(f.Scope)
+			}
 			return k.Request != "" && accepts(a) && accepts(b)
 		})
 	})
