@@ -75,7 +75,7 @@ func narrowed(r Record, s Symptom) (all []Symptom) {
 			return []Symptom{s}
 		}
 		for _, i := range guilty {
-			one := s.interruptedBy(Interruption{Request: i.Request, Outcome: i.Outcome, Operation: i.Operation})
+			one := s.interruptedBy(i)
 			if !slices.ContainsFunc(all, func(other Symptom) bool { return other.Request == one.Request }) {
 				all = append(all, one)
 			}
@@ -101,5 +101,12 @@ func (n Narrowing) guiltyOf(c Candidates) (guilty []Interruption) {
 			}
 		}
 	}
+	if len(guilty) == 0 && c.Hit != nil && n.clearsAllBut(c.Hit.Request, c.Requests) { // its bug may need other operations beside it
+		return []Interruption{*c.Hit}
+	}
 	return guilty
+}
+
+func (n Narrowing) clearsAllBut(suspect string, requests []string) bool {
+	return !slices.ContainsFunc(requests, func(request string) bool { return request != suspect && !slices.Contains(n.Harmless, request) })
 }

@@ -30,14 +30,16 @@ func (b *bank) byWorker() *bank {
 }
 
 // undoneWork returns the failure of an invariant that holds eventually.
-func (b *bank) undoneWork() metrics.Symptom {
+func (b *bank) undoneWork() metrics.Symptom { return b.undoneRecord().Failures()[0] }
+
+func (b *bank) undoneRecord() metrics.Record {
 	b.Expectations.Nodes = 3
 	b.Roles = append(b.Roles, history.Role{Name: "worker", Count: 1})
 	end := b.now() + time.Minute
 	broken := history.Evaluation{Began: end, Ended: end, Final: true, Offenders: &history.Missing{Count: len(b.failed), Keys: b.failed}}
 	b.Invariants = []history.Invariant{{Name: "done", Eventually: true, Evaluations: []history.Evaluation{broken}}}
 	finding := metrics.Finding{Checker: "done", Verdict: metrics.Fail, Gating: true, Signature: "invariant: done"}
-	return metrics.NewRecord(cycleInfo(), &b.History, metrics.Fail, []metrics.Finding{finding}).Failures()[0]
+	return metrics.NewRecord(cycleInfo(), &b.History, metrics.Fail, []metrics.Finding{finding})
 }
 
 func TestHangBelongsToTheRequestThatIsStillAwaited(t *testing.T) {

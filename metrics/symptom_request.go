@@ -17,6 +17,8 @@ type Candidates struct {
 	Operation string   `json:"operation,omitempty"` // the name of these operations
 	// IsBlind means that nothing shows a fault meeting these operations, so the fault may have done its harm without any request.
 	IsBlind bool `json:"blind,omitempty"`
+	// Hit is set if a fault has aimed at the only own request. That one is guilty if all others are harmless.
+	Hit *Interruption `json:"hit,omitempty"`
 }
 
 // maxCandidates bounds the different sets of a symptom. With more, it keeps none.
@@ -135,7 +137,9 @@ func (t tracer) byOperations(tasks []model.Task) (all []Symptom, areLinked bool)
 		keyless := slices.DeleteFunc(slices.Clone(interrupted), func(r *history.Request) bool { return !t.MayServe(r, task) })
 		linked := preferring(keyless, isRecent)
 		if len(own) > 0 { // its own request may be harmless, if a worker's has lost the job later
-			rivals := slices.DeleteFunc(keyless, func(r *history.Request) bool { return r.Outcome == "" || !isRecent[r] })
+			rivals := slices.DeleteFunc(keyless, func(r *history.Request) bool {
+				return r.Outcome == "" || !isRecent[r] || t.m.Roles.Of(r.From).Serves
+			})
 			linked = slices.Concat(preferring(own, isRecent), rivals)
 		}
 		exposed, isBlind := t.exposed(task)
@@ -146,6 +150,9 @@ func (t tracer) byOperations(tasks []model.Task) (all []Symptom, areLinked bool)
 			return nil, false
 		case len(names) > 1 || hit < 0 || len(own) == 0 && !t.isSurelyOf(linked[hit], task):
 			c := Candidates{Requests: names, Own: t.names(own), Operation: t.operationOf(task), IsBlind: isBlind && len(own) == 0}
+			if len(c.Own) == 1 && len(exposed) == 0 && own[0].Outcome != "" {
+				c.Hit = new(t.interruption(own[0], task))
+			}
 			open.Candidates = withCandidates(open.Candidates, c)
 		case !slices.ContainsFunc(all, func(s Symptom) bool { return s.Interruption.Request == names[0] }):
 			all = append(all, t.symptom.interruptedBy(t.interruption(linked[hit], task)))

@@ -306,9 +306,15 @@ func TestOwnRequestIsOnlyACandidateBesideAWorkersHit(t *testing.T) {
 	b := newBank(true).run("credit").loseResponse().fail().run("take")
 	b.Requests[len(b.Requests)-1].Keys = nil
 	b.byWorker().loseResponse().FaultWindows[1].Requests[0].From = workerNode
-	s := b.undoneWork()
-	diff(t, "", s.Request)
-	diff(t, []metrics.Candidates{{Requests: []string{atCredit, "worker → db: INSERT INTO take"}, Own: []string{atCredit}, Operation: "credit"}}, s.Candidates)
+	const atTake = "worker → db: INSERT INTO take"
+	r := b.undoneRecord()
+	for want, n := range map[string]metrics.Narrowing{
+		"":       {},
+		atTake:   {Guilty: []metrics.Interruption{{Request: atTake}}, Harmless: []string{atCredit}},
+		atCredit: {Harmless: []string{atCredit, atTake}},
+	} {
+		diff(t, want, r.WithDiagnoses([]metrics.Diagnosis{{Signature: "invariant: done", Narrowing: &n}}).Failures()[0].Request)
+	}
 }
 
 func TestWriteAndItsCommitAreOneProblem(t *testing.T) {

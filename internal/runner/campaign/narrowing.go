@@ -63,7 +63,7 @@ func (f *requestFacts) narrowing(known []metrics.KnownFailure) *metrics.Narrowin
 
 // learn adds the guilty and the passed requests of a cycle or a trial.
 func (f *requestFacts) learn(r metrics.Record, signature metrics.Signature) {
-	for _, s := range r.Symptoms {
+	for _, s := range slices.Concat(r.Symptoms, r.Failures()) { // earlier facts may have made a hit guilty
 		if s.Signature.WithAnyMessage() == signature && s.Interruption != nil && !s.IsUnlinked && !f.isGuilty(s.Interruption.Request) {
 			f.guilty = append(f.guilty, metrics.Interruption{
 				Request: s.Interruption.Request, Outcome: s.Interruption.Outcome, Operation: s.Interruption.Operation,
@@ -207,8 +207,12 @@ func (n *narrower) controlFor(w history.FaultWindow) (reproducer.Case, error) {
 	return n.failure.Best.Calm(f), err
 }
 
-// needsNarrowing reports whether a failure has candidates, or an entry for a request may yet accept it.
+// needsNarrowing reports whether a failure has candidates, or an entry for a request may yet accept it. A failure that shows another
+// guilty request may also decide between the candidates of earlier cycles.
 func (r *reducer) needsNarrowing(record metrics.Record, s metrics.Symptom) bool {
+	if facts := r.facts[s.Signature.WithAnyMessage()]; facts != nil && s.Interruption != nil && !s.IsUnlinked && !facts.isGuilty(s.Request) {
+		return true
+	}
 	return !metrics.IsKnown(record, s) && (len(s.Candidates) > 0 || len(r.entriesForRequests(s)) > 0)
 }
 
@@ -262,6 +266,7 @@ func (j *reduction) narrow(record metrics.Record, s metrics.Symptom) error {
 	if len(entries) == 0 {
 		j.causeBudget -= time.Since(began)
 	}
+	facts.learn(record.WithDiagnoses([]metrics.Diagnosis{{Signature: signature, Narrowing: facts.narrowing(nil)}}), signature)
 	j.diagnoses = slices.DeleteFunc(slices.Clone(j.diagnoses), func(d metrics.Diagnosis) bool {
 		return d.Narrowing != nil && d.Signature == signature
 	})
