@@ -44,11 +44,18 @@ func Controls(r Record, s Symptom) map[string]history.FaultWindow {
 	}
 	controls := map[string]history.FaultWindow{noFault: {}}
 	for _, w := range suspectsOf(r, s) {
-		if harshness.Of(w) > harshness.Running {
+		if harshness.Of(w) > harshness.Running && !reachesOnlyCallers(r, s, w) {
 			controls[kindOf(w.Fault)+" of "+strings.Join(rolesHitBy(w, r.Roles), ", ")] = w
 		}
 	}
 	return controls
+}
+
+// reachesOnlyCallers reports whether a disk fault can have caused a crash only through the requests to a trusted role. It has no
+// effect without those, so its control could never pass.
+func reachesOnlyCallers(r Record, s Symptom, w history.FaultWindow) bool {
+	isOwn := func(node int) bool { return !r.Roles.Of(node).Trusted }
+	return isCrash(s) && w.DiskFailed && !slices.ContainsFunc(w.Nodes, isOwn)
 }
 
 func narrowingOf(r Record, s Symptom) Narrowing {

@@ -57,3 +57,14 @@ func TestEntryForAnUntracedCrashInALibraryHidesNoRequest(t *testing.T) {
 	diff(t, []string{"kill"}, entry.Faults)
 	diff(t, false, metrics.HasOnlyKnownFailures(hitAt("debit").crash("timed out", "", entry)))
 }
+
+func TestCrashNeedsNoControlForTheDiskOfATrustedRole(t *testing.T) {
+	t.Parallel()
+	for isTrusted, want := range map[bool]int{true: 1, false: 2} {
+		b := newBank(true).run("credit")
+		b.Roles[1].Trusted = isTrusted
+		b.interrupt(history.FaultWindow{Fault: "disk_full", Nodes: []int{1}, DiskFailed: true})
+		r := b.crash("timed out", "")
+		diff(t, want, len(metrics.Controls(r, r.Failures()[0])))
+	}
+}

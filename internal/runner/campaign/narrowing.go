@@ -70,12 +70,27 @@ func (f *requestFacts) learn(r metrics.Record, signature metrics.Signature) {
 			})
 		}
 	}
+	f.learnFromCrashes(r)
 	for _, w := range r.FaultWindows {
 		if !w.Cleared && r.Verdict != metrics.Pass {
 			continue
 		}
 		for _, hit := range w.Requests {
 			f.passed[reproducer.Try{Request: history.RequestName(r.Roles, hit.From, hit.To, hit.Name), Outcome: hit.Outcome}] = true
+		}
+	}
+}
+
+// learnFromCrashes counts a request as tried if its caller crashes there. No trial could show more, because the crash ends it. The
+// request would stay open for ever, and keep each other bug of the application from getting its own request.
+func (f *requestFacts) learnFromCrashes(r metrics.Record) {
+	for _, s := range r.Symptoms {
+		isCrash := s.Signature.WithAnyMessage() != s.Signature
+		if !isCrash || s.Interruption == nil {
+			continue
+		}
+		for _, outcome := range reproducer.LossOutcomes() {
+			f.passed[reproducer.Try{Request: s.Interruption.Request, Outcome: outcome}] = true
 		}
 	}
 }

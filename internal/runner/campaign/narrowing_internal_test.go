@@ -27,3 +27,21 @@ func TestNewGuiltyRequestRefreshesTheFacts(t *testing.T) {
 		t.Error("the facts have the request, and are stored again")
 	}
 }
+
+func TestRequestAtWhichItsCallerCrashesIsHarmlessForOtherFailures(t *testing.T) {
+	t.Parallel()
+	const visit, take = "api → db: SADD visits", "worker → db: RPOP jobs"
+	crash := metrics.Symptom{Signature: "crash: reset", Checker: "unexpected_exit", Interruption: &metrics.Interruption{Request: visit}}
+	lost := metrics.Symptom{Signature: "invariant: done", Checker: "done", Interruption: &metrics.Interruption{Request: take}}
+	candidates := metrics.Candidates{Requests: []string{visit, take}}
+	facts := newRequestFacts(metrics.Narrowing{})
+	for _, step := range []struct {
+		symptom   metrics.Symptom
+		isDecided bool
+	}{{lost, false}, {crash, true}} {
+		facts.learn(failedRecord([]metrics.Symptom{step.symptom}, nil), lost.Signature)
+		if got := facts.narrowing(nil).Decides(candidates); got != step.isDecided || facts.isGuilty(visit) {
+			t.Errorf("after %s, the facts are %+v", step.symptom.Signature, facts.narrowing(nil))
+		}
+	}
+}
