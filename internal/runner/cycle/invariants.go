@@ -209,7 +209,7 @@ func (a *audit) addEarlierWait(index int, final *history.Evaluation) {
 	a.rec.withHistory(func(h *history.History) {
 		for _, e := range h.Invariants[index].Evaluations {
 			isSameWait := e.Node == final.Node && e.Waited > 0 && e.IsBroken() == final.IsBroken() && h.UndisturbedFrom(final.Began) <= e.Began
-			if isSameWait && (haveProbesHadTime || !missesMore(*final, e)) {
+			if isSameWait && (haveProbesHadTime || !mayMissMore(*final, e)) {
 				final.Waited = e.Waited + final.Began - e.Began
 				final.Allowance = e.Allowance
 			}
@@ -217,11 +217,9 @@ func (a *audit) addEarlierWait(index int, final *history.Evaluation) {
 	})
 }
 
-func missesMore(later, earlier history.Evaluation) bool {
-	if later.Missing != nil && earlier.Missing != nil {
-		return later.Missing.Count > earlier.Missing.Count
-	}
-	return later.Detail != earlier.Detail
+// mayMissMore cannot compare the responses of an invariant without each, because an evaluation keeps only their beginning.
+func mayMissMore(later, earlier history.Evaluation) bool {
+	return later.Missing == nil || earlier.Missing == nil || later.Missing.Count > earlier.Missing.Count
 }
 
 // ask evaluates an invariant without recording that. It may leave out the operations that began before a time.
