@@ -68,3 +68,19 @@ func TestCrashNeedsNoControlForTheDiskOfATrustedRole(t *testing.T) {
 		diff(t, want, len(metrics.Controls(r, r.Failures()[0])))
 	}
 }
+
+func TestCrashBelongsToAGuiltyRequestThatSharesTheConnectionOfTheHit(t *testing.T) {
+	t.Parallel()
+	b := hitAt("credit")
+	behind := b.Requests[len(b.Requests)-1]
+	behind.Name = "INSERT INTO debit"
+	behind.Outcome = ""
+	b.Requests = append(b.Requests, behind)
+	r := b.crash("timed out", "")
+	for want, n := range map[string]metrics.Narrowing{
+		atDebit:  {Guilty: []metrics.Interruption{{Request: atDebit}}, Harmless: []string{atCredit}},
+		atCredit: {Harmless: []string{atDebit}},
+	} {
+		diff(t, want, r.WithDiagnoses([]metrics.Diagnosis{{Signature: "crash: *", Narrowing: &n}}).Failures()[0].Request)
+	}
+}

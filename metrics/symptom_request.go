@@ -17,7 +17,7 @@ type Candidates struct {
 	Operation string   `json:"operation,omitempty"` // the name of these operations
 	// IsBlind means that nothing shows a fault meeting these operations, so the fault may have done its harm without any request.
 	IsBlind bool `json:"blind,omitempty"`
-	// Hit is set if a fault has aimed at the only own request. That one is guilty if all others are harmless.
+	// Hit is the only one of them that a fault has aimed at, apart from those of workers. It is guilty if all others are harmless.
 	Hit *Interruption `json:"hit,omitempty"`
 }
 
@@ -212,7 +212,16 @@ func (t tracer) byFaults() Symptom {
 	isExact := isOfService || t.isOneRound() && !harshness.EndsNodes(t.suspects[0])
 	if len(others) == 0 && len(t.names(hits)) == 1 && isExact {
 		last := hits[len(hits)-1]
-		return s.interruptedBy(t.interruption(last, t.taskOf(last)))
+		hit := t.interruption(last, t.taskOf(last))
+		// A crash may also come from a request that has shared the connection of the hit.
+		pending := slices.DeleteFunc(interrupted, func(r *history.Request) bool {
+			return r.Outcome == "" && last.Ended != history.Never && r.Sent > last.Ended
+		})
+		if names := t.names(pending); isCrash(s) && len(names) > 1 && !t.isOneRound() {
+			s.Candidates = []Candidates{{Requests: names, Hit: &hit}}
+			return s
+		}
+		return s.interruptedBy(hit)
 	}
 	for _, w := range others {
 		interrupted = append(interrupted, t.Exposed(w, nil)...)

@@ -205,10 +205,17 @@ func (n *narrower) runControl(name string, w history.FaultWindow) {
 	if err != nil { // the failure then keeps its faults
 		return
 	}
-	if t, _ := n.compare(control, minimize.Limits{Cycles: 1, Failures: 1}); t.Cycles > 0 {
-		n.controls[name] = t.Failed == 0
+	for runs := 1; runs <= maxControlRuns && !n.controls[name]; runs++ {
+		t, _ := n.compare(control, minimize.Limits{Cycles: runs, Failures: runs})
+		if t.Cycles < runs { // the time is over
+			return
+		}
+		n.controls[name] = t.Failed < t.Cycles
 	}
 }
+
+// maxControlRuns lets a failed control run again, because its fault may have met a guilty request of a probe.
+const maxControlRuns = 2
 
 func (n *narrower) controlFor(w history.FaultWindow) (reproducer.Case, error) {
 	if w.Fault == "" {
