@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"chaosctl/internal/runner/injection"
+	"chaosctl/internal/runner/leases"
 	"chaosctl/internal/runner/schedule"
 )
 
@@ -26,7 +27,7 @@ type faultRunner struct {
 	operator diskOperator
 
 	prepared preparedFaults
-	leases   leases
+	leases   leases.Table
 	lasting  lastingFaults
 }
 

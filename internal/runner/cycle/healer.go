@@ -12,14 +12,13 @@ import (
 	"chaosctl/faults/fault"
 	"chaosctl/internal/cluster/attach"
 	"chaosctl/internal/runner/injection"
+	"chaosctl/internal/runner/leases"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
 )
 
 const (
-	// maxBoot is the time after which a node that is not ready surely runs its own program.
-	maxBoot = 2 * time.Second
 	// quickRestart is the downtime that the burst of an injection still covers.
 	quickRestart = 100 * time.Millisecond
 	// readyWithoutQuorum bounds the wait for a restarted node while too few others run.
@@ -34,14 +33,13 @@ type healer struct {
 	logs    *logScanner
 	windows *windowRecorder
 	cleanup *cleanupStack
-	leases  *leases
+	leases  *leases.Table
 	lasting *lastingFaults
 	duty    *dutyTracker
 	roundLoad
 
 	expired  chan struct{}  // closed when restarted nodes must be ready
 	starting sync.WaitGroup // those nodes
-	mounts   sync.RWMutex   // no node starts during the heal of a disk fault, which may remount its disk
 
 	waitingGuests atomic.Int32 // that follow those nodes
 	guests        sync.Mutex   // two faults may bring back the same guest
@@ -74,8 +72,8 @@ func (h *healer) keepActive(ctx context.Context, active fault.Injection, f *sche
 }
 
 func (h *healer) heal(ctx context.Context, active fault.Injection, f *scheduledFault) error {
-	defer h.leases.release(f)
-	err := h.healWithoutStarts(ctx, active, f)
+	defer h.leases.Release(&f.Fault)
+	err := h.leases.Heal(ctx, &f.Fault, active)
 	h.logs.mark()
 	window := h.windows.of(active, f)
 	h.windows.add(window)
@@ -90,14 +88,6 @@ func (h *healer) heal(ctx context.Context, active fault.Injection, f *scheduledF
 		h.restartAfter(ctx, f, window)
 	}
 	return nil
-}
-
-func (h *healer) healWithoutStarts(ctx context.Context, active fault.Injection, f *scheduledFault) error {
-	if f.Spec.ConflictKey == injection.DiskKey {
-		h.mounts.Lock()
-		defer h.mounts.Unlock()
-	}
-	return active.Heal(ctx)
 }
 
 // restartAfter starts the nodes that a fault has killed, and returns once their processes run. They become ready in the background.
@@ -120,7 +110,7 @@ func (h *healer) restartAfter(ctx context.Context, f *scheduledFault, w history.
 			}
 			h.guests.Lock()
 			defer h.guests.Unlock()
-			if !h.nodes.isRunning(guest) && h.leases.isFree(f, guest) && !wait.IsClosed(h.expired) { // else it returns after the round
+			if !h.nodes.isRunning(guest) && h.leases.IsFree(&f.Fault, guest) && !wait.IsClosed(h.expired) { // else it returns after the round
 				h.launch(ctx, f, w, []int{guest})
 			}
 		})
@@ -129,12 +119,12 @@ func (h *healer) restartAfter(ctx context.Context, f *scheduledFault, w history.
 
 // launch returns once the processes of some nodes run. The result waits for the ends of their starts.
 func (h *healer) launch(ctx context.Context, f *scheduledFault, w history.FaultWindow, nodes []int) *sync.WaitGroup {
-	h.mounts.RLock()
-	defer h.mounts.RUnlock()
+	releaseMounts := h.leases.KeepMounts()
+	defer releaseMounts()
 	var launched, starts sync.WaitGroup
 	for _, node := range nodes {
 		launching, returned := context.WithCancel(ctx)
-		booted := h.leases.boot(f, node)
+		booted := h.leases.Boot(&f.Fault, node)
 		started := h.duty.startBegan(node)
 		starts.Go(func() {
 			defer started()
@@ -143,7 +133,7 @@ func (h *healer) launch(ctx context.Context, f *scheduledFault, w history.FaultW
 			if err := attach.AwaitLaunch(ctx, h.nodes.node(node)); err != nil { // the lab reports it
 				return
 			}
-			defer time.AfterFunc(maxBoot, booted).Stop()
+			defer time.AfterFunc(leases.MaxBoot, booted).Stop()
 			ready, cancel := until(ctx, h.expired, fmt.Errorf("not ready within %v after the faults", h.plan.settings.RestartLimit()))
 			defer cancel()
 			restart := h.nodes.startJoined(ready, node)

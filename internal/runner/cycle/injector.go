@@ -9,6 +9,7 @@ import (
 
 	"chaosctl/faults/fault"
 	"chaosctl/internal/runner/injection"
+	"chaosctl/internal/runner/leases"
 )
 
 // injector finds free nodes for the faults of a round, and injects each while requests are in flight.
@@ -18,7 +19,7 @@ type injector struct {
 	nodes    *nodeSet
 	logs     *logScanner
 	attached *attachment
-	leases   *leases
+	leases   *leases.Table
 	roundLoad
 	liveness *livenessChecker
 
@@ -33,7 +34,7 @@ func (in *injector) inject(ctx context.Context, f *scheduledFault) (fault.Inject
 }
 
 // abandon frees the nodes of a fault whose injection has failed.
-func (in *injector) abandon(f *scheduledFault) { in.leases.release(f) }
+func (in *injector) abandon(f *scheduledFault) { in.leases.Release(&f.Fault) }
 
 // stepsTimeout bounds a fault that works in steps. The built-in ones bound each step, too.
 const stepsTimeout = 2 * time.Hour
@@ -61,7 +62,7 @@ func (in *injector) injectWhenFree(ctx context.Context, f *scheduledFault) (faul
 		Elapsed:      in.rec.elapsed,
 		Pacer:        f.pacer,
 		ReadyTimeout: in.plan.settings.RestartLimit(),
-		Choose:       func(shuffled []int, count int) ([]int, error) { return in.leases.choose(f, shuffled, count) },
+		Choose:       func(shuffled []int, count int) ([]int, error) { return in.choose(f, shuffled, count) },
 	}
 	for {
 		moment.Primary = in.primary(ctx, f)
@@ -69,12 +70,11 @@ func (in *injector) injectWhenFree(ctx context.Context, f *scheduledFault) (faul
 		if aim.Count == 1 && len(f.preferred) == 1 && slices.Contains(aim.Among, f.preferred[0]) {
 			aim.Among = f.preferred
 		}
-		hasWaited, err := in.leases.acquire(waiting, f, aim)
-		if err != nil {
-			return nil, err
-		}
-		if hasWaited {
-			continue
+		if conflict := in.leases.Acquire(&f.Fault, aim); conflict != nil {
+			if err := conflict.Await(waiting); err != nil {
+				return nil, err
+			}
+			continue // the primary may have changed
 		}
 		in.awaitTarget(waiting, f, aim)
 		f.avoided = in.namedByOthers(f, moment.Primary)
@@ -146,4 +146,23 @@ func (in *injector) injectIntoLoad(ctx context.Context, f *scheduledFault, m inj
 		in.part.Burst(ctx, 1+in.plan.stream(f.purpose(forMoment)).IntN(in.plan.settings.clients()))
 	}
 	return in.nodes.harness.Inject(ctx, f.WithDrawn(in.plan.drawn[in.plan.windowID(f)]), m)
+}
+
+// choose is fault.Target.Choose. It prefers the node of the fault's event, and then those that no other fault of the round names.
+func (in *injector) choose(f *scheduledFault, shuffled []int, count int) ([]int, error) {
+	rank := func(node int) int {
+		switch {
+		case slices.Contains(f.preferred, node):
+			return 0
+		case slices.Contains(f.avoided, node):
+			return 2
+		}
+		return 1
+	}
+	ranked := slices.SortedStableFunc(slices.Values(shuffled), func(a, b int) int { return rank(a) - rank(b) })
+	nodes, conflict := in.leases.Choose(&f.Fault, ranked, count)
+	if conflict != nil || len(nodes) < count {
+		return nil, &fault.NoTargetError{Reason: "other faults held the nodes"}
+	}
+	return nodes, nil
 }

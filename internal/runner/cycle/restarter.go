@@ -9,7 +9,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/cluster/attach"
-	"chaosctl/internal/runner/injection"
+	"chaosctl/internal/runner/leases"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
@@ -38,24 +38,18 @@ func (r *restarter) restartKilled(ctx context.Context) error {
 		}
 	}
 	wait.Sleep(ctx, r.backoff(killed))
-	var connected, frontEnds []int
+	var connected []int
 	for _, node := range killed {
-		switch {
-		case r.needsFrontEnd(node), injection.MustJoin(r.nodes.node(node)):
-			frontEnds = append(frontEnds, node)
-		case r.needsOthers(node):
+		if r.needsOthers(node) {
 			connected = append(connected, node)
-		default:
-			if err := r.restart(ctx, node); err != nil {
-				return err
-			}
+		} else if err := r.restart(ctx, node); err != nil {
+			return err
 		}
 	}
-	if err := r.restartTogether(ctx, connected); err != nil {
-		return err
-	}
-	if err := r.restartTogether(ctx, frontEnds); err != nil { // they may need the others to start
-		return err
+	for _, group := range leases.StartOrder(r.plan.server, r.nodes.all(), connected) {
+		if err := r.restartTogether(ctx, group); err != nil {
+			return err
+		}
 	}
 	return r.awaitSupervisors(ctx)
 }
@@ -64,13 +58,8 @@ func (r *restarter) restartKilled(ctx context.Context) error {
 func (r *restarter) needsOthers(node int) bool {
 	role := r.plan.roles.Of(node)
 	hasDependencies := len(cluster.Dependencies(r.plan.server, node)) > 0
-	return r.plan.settings.NeedsPeers || !role.Serves || role.Restarts || hasDependencies
-}
-
-// needsFrontEnd reports whether a node is a front end, or depends on one.
-func (r *restarter) needsFrontEnd(node int) bool {
-	isFrontEnd := func(node int) bool { return r.plan.roles.Of(node).IsFrontEnd() }
-	return isFrontEnd(node) || slices.ContainsFunc(cluster.Dependencies(r.plan.server, node), isFrontEnd)
+	startsLast := leases.FollowsBackEnds(r.plan.server, r.nodes.node(node))
+	return r.plan.settings.NeedsPeers || !role.Serves || role.Restarts || hasDependencies || startsLast
 }
 
 // restart restarts one node. If the node does not become ready, that is a failure of the system and
@@ -119,26 +108,8 @@ func (r *restarter) readFirst(ctx context.Context, node int) {
 	r.rec.addObservations(readings...)
 }
 
-// restartTogether restarts nodes that need each other to become ready. Those that depend on others among them follow.
+// restartTogether restarts nodes that need each other to become ready.
 func (r *restarter) restartTogether(ctx context.Context, nodes []int) error {
-	if len(nodes) == 0 {
-		return nil
-	}
-	isRestarted := func(node int) bool { return slices.Contains(nodes, node) }
-	var first, later []int
-	for _, node := range nodes {
-		if slices.ContainsFunc(cluster.Dependencies(r.plan.server, node), isRestarted) {
-			later = append(later, node)
-		} else {
-			first = append(first, node)
-		}
-	}
-	if len(first) > 0 && len(later) > 0 {
-		if err := r.restartTogether(ctx, first); err != nil {
-			return err
-		}
-		return r.restartTogether(ctx, later)
-	}
 	ready, cancel := r.plan.settings.RestartContext(ctx)
 	defer cancel()
 	restarts := make([]history.Restart, len(nodes))

@@ -9,6 +9,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/metrics/owed"
+	"chaosctl/internal/runner/leases"
 )
 
 // awaitSupervisors gives the nodes that their policy is restarting the time of any restart. It records those that miss it.
@@ -98,7 +99,7 @@ func (r *restarter) awaitLastStarts(ctx context.Context) error {
 
 // awaitTarget delays a fault while its only possible nodes are between two runs.
 func (in *injector) awaitTarget(ctx context.Context, f *scheduledFault, aim fault.Aim) {
-	if aim.Count < len(aim.Among) || !slices.Contains(f.Spec.Needs.Lab, lab.Signals) && !changesProcess(f) {
+	if aim.Count < len(aim.Among) || !slices.Contains(f.Spec.Needs.Lab, lab.Signals) && !leases.ChangesProcess(&f.Fault) {
 		return
 	}
 	if slices.ContainsFunc(aim.Among, in.nodes.isRestarting) {

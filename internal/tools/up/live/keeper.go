@@ -10,12 +10,14 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/metrics/owed"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/injection"
+	"chaosctl/internal/runner/leases"
 	"chaosctl/internal/sys/joined"
 	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/internal/sys/wait"
@@ -159,40 +161,40 @@ func (k *keeper) hasCrashed(node int) bool {
 	return len(exits) > 0 && !exits[len(exits)-1].Killed
 }
 
-// start starts nodes together, because they may need each other. Front ends and dependent nodes follow the others; mu is held.
+// start starts nodes in their order; mu is held.
 func (k *keeper) start(ctx context.Context, nodes []int) error {
 	nodes = slices.DeleteFunc(nodes, func(node int) bool { return slices.ContainsFunc(cluster.Dependencies(k.server, node), k.isKeptDown) })
-	for len(nodes) > 0 && ctx.Err() == nil {
-		first := k.firstOf(nodes)
+	for _, group := range leases.StartOrder(k.server, k.harness.Cluster.Nodes(), nodes) {
+		if ctx.Err() != nil {
+			break
+		}
 		ready, cancel := k.settings.RestartContext(ctx)
-		err := joined.Each(first, func(_, node int) error { return k.node(node).Start(ready) })
+		err := joined.Each(group, func(_, node int) error { return k.startNode(ready, node) })
 		cancel()
-		for _, node := range first {
+		for _, node := range group {
 			k.excused[node] = !k.node(node).Running()
 		}
 		if err != nil && ctx.Err() == nil {
 			return &api.Error{Code: api.NotReady, Message: "restart after the fault: " + err.Error()}
 		}
-		nodes = slices.DeleteFunc(nodes, func(node int) bool { return slices.Contains(first, node) })
 	}
 	return nil
 }
 
-func (k *keeper) firstOf(nodes []int) []int {
-	isWaiting := func(node int) bool { return slices.Contains(nodes, node) }
-	independent := slices.DeleteFunc(slices.Clone(nodes), func(node int) bool {
-		return slices.ContainsFunc(cluster.Dependencies(k.server, node), isWaiting)
-	})
-	backEnds := slices.DeleteFunc(slices.Clone(independent), func(node int) bool {
-		return k.node(node).Config().Roles.Of(node).IsFrontEnd() || injection.MustJoin(k.node(node))
-	})
-	switch {
-	case len(backEnds) > 0:
-		return backEnds
-	case len(independent) > 0:
-		return independent
-	}
-	return slices.Clone(nodes)
+// startNode keeps other faults from the node while it boots, and from its disk until its process runs.
+func (k *keeper) startNode(ctx context.Context, node int) error {
+	releaseMounts := k.claims.leases.KeepMounts()
+	booted := k.claims.leases.Boot(nil, node)
+	defer booted()
+	defer time.AfterFunc(leases.MaxBoot, booted).Stop()
+	starting, returned := context.WithCancel(ctx)
+	defer returned()
+	go func() {
+		defer releaseMounts()
+		for !k.node(node).Running() && wait.Sleep(starting, pollInterval) {
+		}
+	}()
+	return k.node(node).Start(ctx)
 }
 
 // maxRestarts bounds the starts of a node that keeps exiting, within one wait.

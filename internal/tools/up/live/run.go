@@ -90,8 +90,9 @@ func (r *run) hold(ctx context.Context) (history.FaultWindow, error) {
 	case <-r.healNow:
 	case <-ctx.Done():
 	}
-	if active.Heal(ctx) != nil {
-		err = active.Heal(ctx)
+	heal := func() error { return r.deployment.claims.leases.Heal(ctx, &r.Fault, active) }
+	if heal() != nil {
+		err = heal()
 	}
 	return active.Window(), err
 }
@@ -119,7 +120,7 @@ func (r *run) inject(ctx context.Context) (fault.Injection, error) {
 	if len(aim.Among) != aim.Count { // it claims its nodes when it chooses them
 		aim.Count = 0
 	}
-	if _, err := d.claims.take(&r.Fault, aim.Among, aim.Count); err != nil {
+	if _, err := d.claims.take(ctx, &r.Fault, aim.Among, aim.Count); err != nil {
 		return nil, err
 	}
 	load := commandLoad{run: r, primary: primary}
@@ -134,7 +135,7 @@ func (r *run) inject(ctx context.Context) (fault.Injection, error) {
 	return d.harness.Inject(ctx, r.Fault, injection.Moment{
 		Primary: primary, Requests: load, Pacer: load, Rand: r.random, ReadyTimeout: d.Settings.RestartLimit(),
 		Elapsed: func() time.Duration { return time.Since(d.began) },
-		Choose:  func(shuffled []int, count int) ([]int, error) { return d.claims.take(&r.Fault, shuffled, count) },
+		Choose:  func(shuffled []int, count int) ([]int, error) { return d.claims.take(ctx, &r.Fault, shuffled, count) },
 	})
 }
 
