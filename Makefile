@@ -137,6 +137,12 @@ selftest: deps build mutants ## test chaosctl with servers that have deliberate 
 
 # gcc is for the race detector. It ignores the code of SQLite, which was translated from C and would take six times as long. By
 # default, each program with the detector sleeps for a second before it ends.
+.PHONY: wheel
+wheel: NEEDS := python3 python3-venv
+wheel: deps $(PYTHON_TOOLS)/mypy ## build the package pytest-chaosctl, the fixture for plain pytest, in bin/dist
+	@$(PYTHON_TOOLS)/pip wheel --quiet --disable-pip-version-check --no-deps --wheel-dir $(DIST) ./internal/tools/up/python
+	@ls $(DIST)/pytest_chaosctl-*.whl
+
 RACE := -race -gcflags=modernc.org/...=-race=false
 export GORACE := atexit_sleep_ms=0
 

@@ -53,6 +53,12 @@ type NodeConfig struct {
 	Replaced      bool          // it has joined an existing cluster as a new member; only for Init, Command and Ready
 	WasEmptied    bool          // a fault has emptied Dir since the last start; only for Init
 	Roles         history.Roles // of the cluster, for Label; may be nil
+
+	// SharesHost means that the node is an ordinary process on the network of this host. It is only set for the start of a node.
+	SharesHost bool
+	// Relays has, by index, the addresses that the node must use for others so that faults can hit those connections. An element is empty
+	// if that of Addresses will do. Only a lab that shares the host has them.
+	Relays []string
 }
 
 // Label names the node in messages: "db/node3", or "node 3" without roles.

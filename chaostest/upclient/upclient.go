@@ -26,7 +26,11 @@ func Connect(tb testing.TB) *Cluster {
 	if c.client == "" {
 		tb.Fatal("chaostest: no cluster runs: use chaostest.Up, or: chaosctl up --system FILE -- go test")
 	}
-	tb.Cleanup(c.Ready)
+	tb.Cleanup(func() {
+		tb.Helper()
+		_, err := c.client.Finish(c.context())
+		c.must(err)
+	})
 	return c
 }
 
@@ -84,7 +88,7 @@ func (c *Cluster) Reset() {
 // Fault starts a fault in the syntax of --fault. It lasts until Heal, or the end of the test.
 func (c *Cluster) Fault(text string) *ActiveFault {
 	c.tb.Helper()
-	started, err := c.client.Start(c.context(), text)
+	started, err := c.client.Start(c.context(), text, false)
 	c.must(err)
 	f := &ActiveFault{cluster: c, id: started.ID}
 	c.tb.Cleanup(func() {

@@ -26,6 +26,7 @@ type adapter struct {
 	logAdapter
 	feedAdapter
 	lockAdapter
+	suiteProvider
 }
 
 func newAdapter(compiled *service, timeout time.Duration) *adapter {
@@ -44,6 +45,7 @@ func newAdapter(compiled *service, timeout time.Duration) *adapter {
 		logAdapter:         logAdapter{s},
 		feedAdapter:        feedAdapter{s},
 		lockAdapter:        lockAdapter{s},
+		suiteProvider:      suiteProvider{s},
 	}
 }
 

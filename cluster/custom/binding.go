@@ -65,16 +65,13 @@ func (b bindings) checkService() error {
 
 func (b bindings) of(node int) (system.Binding, error) {
 	n, path := b.topology.node(node)
-	if slices.Contains([]string{postgresSystem, mariaDBSystem, mySQLSystem, rabbitMQSystem}, n.system) {
-		return system.Binding{}, fmt.Errorf("%s.system: without a sandbox, it would let every user of this host in as a superuser: start the server with command", path)
-	}
-	if n.User != "" {
+	if n.User != "" && !n.hasSystemUser {
 		if _, ids, err := findUser(n.User); err != nil || int(ids.Uid) != os.Geteuid() {
 			return system.Binding{}, fmt.Errorf("%s.user: the nodes can only run as the user of chaosctl: remove the key, or run chaosctl as %s", path, n.User)
 		}
 	}
-	binding := system.Binding{Port: n.Port, OtherPorts: slices.Sorted(maps.Values(n.Ports)), HasNoPort: n.hasNoPort}
-	if slices.ContainsFunc(b.requests.all, func(r *request.Request) bool { return r.Spec().Request == "" }) {
+	binding := system.Binding{Port: n.Port, OtherPorts: slices.Sorted(maps.Values(n.Ports)), HasNoPort: n.hasNoPort, Socket: n.socket}
+	if slices.ContainsFunc(b.requests.all, b.mayUseLocalhost) {
 		binding.LocalhostPorts = append([]int{n.Port}, binding.OtherPorts...) // tools such as redis-cli connect there by default
 	}
 	binding.LocalhostPorts = append(binding.LocalhostPorts, b.foreignPorts()...)
@@ -88,6 +85,10 @@ func (b bindings) of(node int) (system.Binding, error) {
 		whyFixed = "the command gets no {{.Port}}"
 	}
 	binding.TakesPort = whyFixed == ""
+	if n.system == rabbitMQSystem && !binding.TakesPort {
+		return binding, fmt.Errorf("%s: RabbitMQ needs free ports on the network of this host, but %s: use {{.Roles.%s.Address}}",
+			path, whyFixed, b.topology.roles.Of(node).Name)
+	}
 	if len(n.Ports) > 0 {
 		whyFixed = path + ".ports has fixed numbers"
 	}
@@ -95,6 +96,22 @@ func (b bindings) of(node int) (system.Binding, error) {
 		return binding, fmt.Errorf("%s: the nodes cannot share the network of this host, because %s: let each node listen on {{.Host}}", path, whyFixed)
 	}
 	return binding, nil
+}
+
+// mayUseLocalhost reports whether a request runs a program that may have a default address. The probe of an installed server names
+// its address. The tools of PostgreSQL, MySQL and RabbitMQ find it in the environment of the server's steps.
+func (b bindings) mayUseLocalhost(r *request.Request) bool {
+	for path, n := range b.topology.sections {
+		start := b.requests.starts[path]
+		if n.system != "" && r == start.ready {
+			return false
+		}
+		hasOwnEnvironment := n.socket != "" || n.system == rabbitMQSystem
+		if hasOwnEnvironment && slices.Contains(start.all(), r) {
+			return false
+		}
+	}
+	return r.Spec().Request == ""
 }
 
 // foreignPorts returns the ports that the description names without an address, as in "-p 6379" or "DB_PORT: 5432", and that no node has.

@@ -68,3 +68,17 @@ func TestBindingRefusals(t *testing.T) {
 		}
 	}
 }
+
+func TestInstalledServersLeaveLocalhostAlone(t *testing.T) {
+	t.Parallel()
+	for name, socket := range map[string]string{"postgres": "data/.s.PGSQL.5432", "mysql": "data/socket", "redis": "", "rabbitmq": "", "nats": ""} {
+		d, err := custom.Parse("roles: {db: {system: "+name+"}, app: {command: 'true {{.Address}}'}}\noperations: {get: GET /}", t.TempDir())
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, err := d.Kind().Binding(0)
+		if err != nil || got.Socket != socket || !got.TakesPort || got.IgnoresHost || len(got.LocalhostPorts) > 0 {
+			t.Errorf("%s: %+v, %v", name, got, err)
+		}
+	}
+}

@@ -64,6 +64,7 @@ func complete(d *Definition, m *mistakes) {
 	checkSessions(d, s, m)
 	checkFaults(d, s, m)
 	checkMaintenance(s, m)
+	checkUp(s, m)
 }
 
 // completeNode is complete for node or for a role.

@@ -44,6 +44,7 @@ type Definition struct {
 	Attach   *attachment               `yaml:"attach"`  // the nodes run already
 	Compose  *composeSection           `yaml:"compose"` // its services are the roles
 	Traffic  traffic                   `yaml:"traffic"`
+	Up       upSection                 `yaml:"up"`
 
 	Operations map[string]*appOperation `yaml:"operations"`
 	Invariants map[string]*invariant    `yaml:"invariants"`
@@ -100,6 +101,8 @@ type Node struct {
 	AfterStart []Operation `yaml:"after_start"` // steps after each start of each node, before ready
 
 	system             string         // the installed server that has filled in the keys
+	socket             string         // on which that server listens if it shares the host, in its folder
+	hasSystemUser      bool           // that server has chosen User
 	hasNoPort          bool           // port: none
 	container          container.Spec // further settings of the image
 	statesDependencies bool           // depends_on of the description replaces that of the Compose file

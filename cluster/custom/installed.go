@@ -66,6 +66,8 @@ func (r *role) completeSystem(d *Definition, m *mistakes, path string) {
 	r.Command = preset.Command
 	r.Init = preset.Init
 	r.Setup = slices.Concat(r.Setup, preset.Setup)
+	r.socket = preset.socket
+	r.hasSystemUser = r.User == "" && preset.User != ""
 	r.User = cmp.Or(r.User, preset.User)
 	r.Ready = cmp.Or(r.Ready, preset.Ready)
 	r.Env = overlay(preset.Env, r.Env)
@@ -124,18 +126,22 @@ func postgresNode(settings map[string]string) (n Node, missing error) {
 		all = append(all, name+"="+settings[name])
 	}
 	flags := each.Map(all, func(setting string) string { return "--" + setting })
+	// The server has no password. On the network of the host, it has only a socket that other users cannot open.
+	const socket = ".s.PGSQL.5432"
+	const onlySocket = " {{if .SharesHost}}--port=5432 --listen_addresses= --unix_socket_directories=. --unix_socket_permissions=0700{{end}}"
 	n = Node{
-		Port: port, User: unprivilegedID,
+		Port: port, User: unprivilegedID, socket: "data/" + socket,
 		Files: map[string]string{
-			"hba.conf": "host all all all trust\nhost replication all all trust\n",
+			"hba.conf": "host all all all trust\nhost replication all all trust\nlocal all all trust\nlocal replication all trust\n",
 			"psqlrc":   "\\set ON_ERROR_STOP on\n", // otherwise a setup with a broken schema succeeds
 		},
 		Env: map[string]string{
 			"PGHOST": "{{.Host}}", "PGPORT": "{{.Port}}", "PGUSER": database.Superuser, "PGCLIENTENCODING": "UTF8", "PSQLRC": "{{.Dir}}/psqlrc",
 		},
 		Init: []Operation{{Command: program("initdb") + " " + quoted(append(database.InitdbArgs("data"), database.SmallSegments))}},
-		// The lock file of a killed server may name a process that exists again.
-		Command: `sh -c 'rm -f data/postmaster.pid; exec "$0" "$@"' ` + program("postgres") + " -Ddata " + quoted(flags),
+		// The lock files of a killed server may name a process that exists again.
+		Command: `sh -c 'rm -f data/postmaster.pid{{if .SharesHost}} data/` + socket + `.lock{{end}}; exec "$0" "$@"' ` +
+			program("postgres") + " -Ddata " + quoted(flags) + onlySocket,
 		// The port opens before the recovery has ended.
 		Ready: &Operation{Command: program("pg_isready") + " --dbname=postgres://postgres@{{.Address}}/postgres?sslmode=disable"},
 	}

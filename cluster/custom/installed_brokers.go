@@ -15,7 +15,9 @@ func rabbitMQNode(settings map[string]string) (n Node, missing error) {
 	if !isInstalled {
 		missing = errors.New("RabbitMQ is not installed: install the package rabbitmq-server, or add the folder of that program to PATH")
 	}
-	defaults := map[string]string{"listeners.tcp.default": "{{.Port}}", "loopback_users": "none", "disk_free_limit.absolute": "1MB"}
+	defaults := map[string]string{
+		"listeners.tcp.default": "{{if .SharesHost}}{{.Host}}:{{end}}{{.Port}}", "loopback_users": "none", "disk_free_limit.absolute": "1MB",
+	}
 	return Node{
 		Port:  port,
 		Files: map[string]string{"rabbitmq.conf": assignments(overlay(defaults, settings)), "plugins": "[].\n"},
@@ -33,7 +35,12 @@ func rabbitMQNode(settings map[string]string) (n Node, missing error) {
 			"RABBITMQ_LOGS":                 "-",
 			"RABBITMQ_ALLOW_INPUT":          "true", // the script then replaces itself with the server
 			// One scheduler that does not spin, because all nodes share one host.
-			"RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS": "-noinput +S 1:1 +sbwt none +sbwtdcpu none +sbwtdio none",
+			"RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS": "-noinput +S 1:1 +sbwt none +sbwtdcpu none +sbwtdio none" +
+				`{{if .SharesHost}} -kernel inet_dist_use_interface {127,0,0,1}{{end}}`,
+			// On the network of the host, Erlang's usual ports may belong to another RabbitMQ.
+			"ERL_EPMD_ADDRESS":   "127.0.0.1",
+			"ERL_EPMD_PORT":      "{{if .SharesHost}}{{add .Port 1}}{{else}}4369{{end}}",
+			"RABBITMQ_DIST_PORT": "{{if .SharesHost}}{{add .Port 2}}{{else}}25672{{end}}",
 		},
 		// Erlang does not sync its cookie. Its port mapper would outlive the server as a daemon, and hide that the node has exited.
 		Command: `sh -c 'rm -f .erlang.cookie; setpriv --pdeathsig KILL epmd & exec "$0"' ` + literal(server),

@@ -3,6 +3,7 @@ package custom
 import (
 	"errors"
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -40,8 +41,13 @@ func mysqlNode(settings map[string]string, programs ...string) (n Node, missing 
 	for _, name := range slices.Sorted(maps.Keys(settings)) {
 		lines = append(lines, name+`="`+settings[name]+`"`)
 	}
+	// The server has no password. On the network of the host, it has only a socket in a folder that other users cannot enter.
+	lines = append(lines, "{{if .SharesHost}}skip_networking\nsocket=socket{{end}}")
+	if os.Geteuid() == 0 {
+		lines = append(lines, "{{if .SharesHost}}user=root{{end}}")
+	}
 	return Node{
-		Port: port, User: unprivilegedID,
+		Port: port, User: unprivilegedID, socket: "data/socket",
 		Files: map[string]string{
 			"my.cnf": strings.Join(lines, "\n") + "\n",
 			// Clients read this file last, so the host's settings cannot lead them to the host's server.
@@ -51,7 +57,8 @@ func mysqlNode(settings map[string]string, programs ...string) (n Node, missing 
 		Env:  map[string]string{"HOME": "{{.Dir}}"},
 		Init: []Operation{{Command: initialize}},
 		// The lock file of a killed server may name a process that exists again.
-		Command: `sh -c 'rm -f data/socket.lock; exec "$0" "$@"' ` + literal(server) + config + " {{if .FirstStart}}'--init-file={{.Dir}}/init.sql'{{end}}",
-		Ready:   &Operation{Command: literal(admin) + " --no-defaults --protocol=tcp --host={{.Host}} --port={{.Port}} --user=root ping"},
+		Command: `sh -c 'rm -f data/socket.lock; {{if .SharesHost}}chmod 700 data && {{end}}exec "$0" "$@"' ` +
+			literal(server) + config + " {{if .FirstStart}}'--init-file={{.Dir}}/init.sql'{{end}}",
+		Ready: &Operation{Command: literal(admin) + " --no-defaults --protocol=tcp --host={{.Host}} --port={{.Port}} --user=root ping"},
 	}, missing
 }

@@ -9,6 +9,7 @@ import (
 	"chaosctl/cluster/system"
 	"chaosctl/internal/cluster/attach"
 	"chaosctl/internal/cluster/guarantee"
+	"chaosctl/internal/cluster/suite"
 	"chaosctl/internal/input/secret"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load/application"
@@ -19,6 +20,7 @@ type nodesOnly struct {
 	attach.Server
 	startHooks
 	secret.Learner
+	suite.Provider
 }
 
 // kindOf returns the described service for a registry.
@@ -58,7 +60,7 @@ func kindOf(d *Definition) system.Kind {
 			a := newAdapter(compile(d.with(o.Settings)), limits.inheritedFrom(o.Timeout))
 			a.progress = o.Progress
 			if d.hasOnlyNodes() {
-				return nodesOnly{a, a, a}
+				return nodesOnly{a, a, a, a}
 			}
 			return withCapabilities(a)
 		},

@@ -122,6 +122,11 @@ func (s *session) provision(ctx context.Context, r *request.Request, v *expand.V
 		if err := s.launcher.setUser(cmd, *v); err != nil {
 			return err
 		}
+		if r.Place() == request.Init {
+			if err := s.launcher.leaveRoot(cmd, *v); err != nil {
+				return err
+			}
+		}
 		return run(ctx, cmd)
 	}
 	got := s.do(ctx, r, request.Call{Variables: *v, Run: runAsUser})

@@ -14,6 +14,7 @@ import (
 	"chaosctl/cluster/custom/internal/expand"
 	"chaosctl/cluster/custom/internal/request"
 	"chaosctl/internal/sys/container"
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 )
 
@@ -24,6 +25,7 @@ type topology struct {
 	dependsOn map[string][]string // by role
 	attach    *attachment         // nil unless the nodes run already
 	compose   *composeSection     // may be nil
+	up        upSection
 
 	portOfNode   func(node int) int // see Definition
 	defaultNodes int
@@ -35,6 +37,7 @@ func newTopology(d *Definition) *topology {
 	t := &topology{
 		roles: d.roles, sections: map[string]*Node{}, dependsOn: map[string][]string{}, compose: copyOf(d.Compose), attach: copyOf(d.Attach),
 		portOfNode: d.portOfNode, defaultNodes: d.Defaults.Nodes, tmp: d.Tmp,
+		up:     upSection{Env: maps.Clone(d.Up.Env)},
 		common: expand.Fields{Vars: valuesOf(varsAsParams(d)), Folder: d.folder},
 	}
 	for path, n := range sectionsOf(d) {
@@ -191,6 +194,7 @@ func (t *topology) exampleNode() cluster.NodeConfig {
 // variables returns the variables that every template on a node has.
 func (t *topology) variables(n cluster.NodeConfig) expand.Variables {
 	v := expand.Variables{Fields: t.common, IsRemote: n.Remote, Disk: n.Dir}
+	v = v.WithSharedHost(n.SharesHost)
 	v.Node = n.Index
 	v.Port = t.portAt(n.Index, n.Address())
 	v.Ports = t.ports(n.Index)
@@ -216,6 +220,7 @@ func (t *topology) variables(n cluster.NodeConfig) expand.Variables {
 	v.Host = v.Hosts[n.Index]
 	v.Name = v.Names[n.Index]
 	t.addRoles(&v)
+	t.useRelays(&v, n)
 	t.addAttached(&v)
 	return v
 }
@@ -244,6 +249,24 @@ func (t *topology) addRoles(v *expand.Variables) {
 			v.PeerNames = others(r.Names)
 		}
 		first = end
+	}
+}
+
+// useRelays gives a node the relays of other roles. The lists of all nodes keep the real addresses, by which the members of a cluster know
+// each other.
+func (t *topology) useRelays(v *expand.Variables, n cluster.NodeConfig) {
+	for name, r := range v.Roles {
+		members := t.roles.Members(name)
+		if members[0] >= len(n.Relays) || n.Relays[members[0]] == "" {
+			continue
+		}
+		relays := cluster.NodeConfig{Addresses: n.Relays}
+		r.Nodes = each.Map(members, func(node int) string { return t.address(relays, node) })
+		r.Hosts = each.Map(r.Nodes, expand.HostOf)
+		r.Address = r.Nodes[0]
+		r.Host = r.Hosts[0]
+		r.Port = t.portAt(members[0], r.Address)
+		v.Roles[name] = r
 	}
 }
 

@@ -45,6 +45,9 @@ func (l *launcher) setUser(cmd *exec.Cmd, v expand.Variables) error {
 	if node.User == "" || node.Image != "" { // a container has its own users
 		return nil
 	}
+	if v.SharesHost() && node.hasSystemUser {
+		return nil // see leaveRoot
+	}
 	if v.IsRemote {
 		cmd.Env = append([]string{"USER=" + node.User}, cmd.Env...)
 		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{}}
@@ -61,6 +64,23 @@ func (l *launcher) setUser(cmd *exec.Cmd, v expand.Variables) error {
 	cmd.SysProcAttr, err = runas.User(ids, l.foldersOf(v))
 	if err != nil {
 		return fmt.Errorf("%s.user: %w", path, err)
+	}
+	return nil
+}
+
+// leaveRoot has a program of PostgreSQL run as another user if this is root without a sandbox, as in a container. Other servers run as the
+// user of chaosctl there.
+func (l *launcher) leaveRoot(cmd *exec.Cmd, v expand.Variables) error {
+	node, path := l.topology.node(v.Node)
+	if !v.SharesHost() || node.system != postgresSystem || os.Geteuid() != 0 || cmd.Err != nil {
+		return nil
+	}
+	_, ids, err := findUser(node.User)
+	if err == nil {
+		err = runas.WithoutNamespace(cmd, ids, l.foldersOf(v))
+	}
+	if err != nil {
+		return fmt.Errorf("%s.system: PostgreSQL refuses to run as root, and %w: run chaosctl as an ordinary user", path, err)
 	}
 	return nil
 }

@@ -11,4 +11,8 @@ type Binding struct {
 	TakesPort   bool // the adapter accepts cluster.NodeConfig.Addresses with ports, which replace Port
 	IgnoresHost bool // the node is not told its address, so it needs TakesPort
 	HasNoPort   bool // clients do not connect to the node
+
+	// Socket is the path of a Unix socket in the node's folder, if the node listens there instead of on TCP. The lab then listens at the
+	// node's address, and keeps the other users of the host out. See cluster.NodeConfig.SharesHost.
+	Socket string
 }

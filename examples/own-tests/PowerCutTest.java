@@ -4,6 +4,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 // In a Maven project, run it with: chaosctl up --system redis.yaml -- mvn --offline test
@@ -24,6 +25,12 @@ class PowerCutTest {
     static String redis(String words) throws Exception {
         var command = "redis-cli -u redis://" + System.getenv("CHAOS_DB_ADDRESS") + " " + words;
         return new String(new ProcessBuilder(command.split(" ")).start().getInputStream().readAllBytes()).trim();
+    }
+
+    // This heals the faults that a failed test has left, and waits for the nodes.
+    @AfterEach
+    void healAll() throws Exception {
+        chaos("DELETE", "/faults", "");
     }
 
     @Test

@@ -76,12 +76,18 @@ func (f Fault) Preflight(ctx context.Context, host lab.Host) error {
 	if err := f.checkKernel(host); err != nil {
 		return err
 	}
-	for _, program := range f.Spec.Needs.Programs {
+	programs := f.Spec.Needs.Programs
+	features := feature.Behind(f.Spec.Needs.Lab)
+	if _, relays := host.(feature.Relayer); relays && slices.Contains(features, feature.Redirect) {
+		programs = slices.DeleteFunc(slices.Clone(programs), func(program string) bool { return program == "iptables" })
+		features = slices.DeleteFunc(features, func(one feature.Feature) bool { return one == feature.Redirect })
+	}
+	for _, program := range programs {
 		if _, err := host.Program(program); err != nil {
 			return &UnsupportedError{Fault: f.kind(), Reason: fmt.Sprintf("%s is not installed: %v", program, err), Remedy: howToInstall(program)}
 		}
 	}
-	if err := feature.Require(ctx, host, feature.Behind(f.Spec.Needs.Lab)...); err != nil {
+	if err := feature.Require(ctx, host, features...); err != nil {
 		return f.named(err)
 	}
 	if p, ok := f.Injector.(Preflighter); ok {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"chaosctl/cluster/lab"
 	"chaosctl/internal/sys/buildinfo"
 	"chaosctl/metrics"
 	"chaosctl/runner/event"
@@ -118,6 +119,9 @@ const IsolatedChecker = "crash_durability"
 // untestedIn returns a note about what only a sandbox can test.
 func untestedIn(p *Plan) string {
 	note := fmt.Sprintf("not tested in the %s lab: faults of the network", p.Place.Name)
+	if p.Place.Can(lab.Connections) {
+		note += " other than those at the requests between roles"
+	}
 	if p.Nodes > 1 {
 		note += ", and " + IsolatedChecker + ", which reads a restarted node in isolation"
 	}

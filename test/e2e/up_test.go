@@ -142,11 +142,12 @@ func TestUpWithAComposeFile(t *testing.T) {
 	t.Parallel()
 	u := slices.Max(users())
 	w := imageWorkspace(t, u)
-	w.writeText(t, "compose.yaml", strings.Replace(composeOfStore, "$$ANTITHESIS_SDK_LOCAL_OUTPUT", "/dev/null", 1))
+	replacer := strings.NewReplacer("$$ANTITHESIS_SDK_LOCAL_OUTPUT", "/dev/null", "expose: [80]", `ports: ["18080:80"]`)
+	w.writeText(t, "compose.yaml", replacer.Replace(composeOfStore))
 	w.writeText(t, ".env", "PASSWORD=swordfish\nAPI_TOKEN=token\n")
 	// The reset runs the job again, which must not take the command for one of its processes.
 	const script = `curl -fsS -X POST $CHAOS_URL/reset && curl -fsS -X PUT -d kept http://store/keys/k &&
-		chaosctl inject 'http_error(node=store,percent=100)' -- curl -s -w 'status %{http_code}\n' $CHAOS_STORE_ADDRESS/keys &&
+		chaosctl inject 'http_error(node=store,percent=100)' -- curl -s -w 'status %{http_code}\n' localhost:18080/keys &&
 		chaosctl inject 'kill(node=store)' -- true && curl -fsS http://store/keys && id -u`
 	r := w.run(t, u, "up", "--system", "compose.yaml", "--logs", "logs", "--", "sh", "-c", script)
 	r.wantStatus(t, 0)

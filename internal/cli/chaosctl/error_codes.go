@@ -83,6 +83,10 @@ func CampaignErrors() []ErrorHelp {
 		Cause:  "The first cluster did not start, or acknowledged no write in time. No fault was injected yet.",
 		Remedy: "Run `chaosctl check-system FILE`, and read the node's log. Check its address and port, or raise `ready_timeout`.",
 	}, {
+		Code: codeNotReached, Statuses: []int{ExitInconclusive},
+		Cause:  "The command of `chaosctl up` has started faults and succeeded, but has never connected to a node. It may use another server.",
+		Remedy: "[Give it the address](up.md#the-command) of the node. Without a sandbox, localhost is the real host.",
+	}, {
 		Code: codeWriteRefused, Statuses: []int{ExitInconclusive},
 		Cause:  "The service started, but refused the writes of the warm-up.",
 		Remedy: "`chaosctl check-system FILE` shows the response. Correct the request or its credentials in the description.",

@@ -47,6 +47,7 @@ const (
 	codeOutput       = "E_OUTPUT"
 	codeLocked       = "E_LOCKED"
 	codeNotReady     = "E_NOT_READY"
+	codeNotReached   = "E_NOT_REACHED"
 	codeWriteRefused = "E_WRITE_REFUSED"
 	codeUnhealthy    = "E_UNHEALTHY"
 	codeUnconfirmed  = "E_UNCONFIRMED"

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -23,8 +24,11 @@ import (
 	"chaosctl/internal/sys/wait"
 	"chaosctl/internal/tools/up"
 	"chaosctl/internal/tools/up/api"
+	"chaosctl/internal/tools/up/live"
 	"chaosctl/runner/event"
 )
+
+const flagServe = "serve"
 
 const upHelp = `Usage: chaosctl up [--system SYSTEM] [FLAGS] [-- COMMAND...]
 
@@ -38,7 +42,7 @@ EXAMPLES
    chaosctl up --system redis
 
 EXIT STATUS
-   that of COMMAND, else 2 usage error   3 the nodes did not start   4 refused, nothing was started`
+   that of COMMAND, else 2 usage error   3 the nodes did not start, or were never reached   4 refused, nothing was started`
 
 func upCommand(env Env) *cli.Command {
 	return &cli.Command{
@@ -54,6 +58,7 @@ func upCommand(env Env) *cli.Command {
 			&cli.StringSliceFlag{Name: flagWithout, Usage: "do not prepare the nodes for the kind `FAULT`; repeat the flag for more kinds"},
 			&cli.DurationFlag{Name: flagMaxRecovery, DefaultText: ofSystem(runner.DefaultMaxRecovery), Usage: "wait at least `DURATION` for a node after a fault"},
 			&cli.StringFlag{Name: flagLogs, Usage: "keep the logs of the nodes in `FOLDER`"},
+			&cli.BoolFlag{Name: flagServe, Usage: "run no command: print the variables for tests on this host as JSON, and keep the cluster until stdin ends"},
 			binFlag(), setFlag(), faultFileFlag(), pluginsFlag(), labFlag(env), outputFlag(formatText, formatJSON),
 		},
 		Before: func(*cli.Context) error { return nil }, // the action checks the arguments
@@ -73,6 +78,10 @@ func runUp(env Env, c *cli.Context) error {
 	})
 	if err != nil {
 		return err
+	}
+	if plan.SharesHost() {
+		warnings = append(warnings, errors.New("localhost is the real host here: a test that connects to it reaches your own servers, "+
+			"so use the addresses in the variables, such as CHAOS_ADDRESS"))
 	}
 	env.warn(warnings)
 	if err := env.fetchImages(c, &plan.Campaign, plan.Service()); err != nil {
@@ -96,6 +105,8 @@ func runUp(env Env, c *cli.Context) error {
 		err = stopFailure(reason, nil)
 	}
 	switch {
+	case errors.Is(err, live.ErrNeverReached):
+		return &failure{ExitInconclusive, codeNotReached, err}
 	case status == 0 || err != nil && classify(err).status == ExitRefused:
 		return err
 	case err != nil:
@@ -111,13 +122,14 @@ func upOptions(env Env, c *cli.Context) (o up.Options, err error) {
 	if len(o.Args) != afterDashes {
 		return o, usageError("give the system with --system, and a command only after --, as in: chaosctl up --system app.yaml -- pytest")
 	}
-	if len(o.Args) == 0 {
-		o.IsShell = true
-		o.Args = []string{cmp.Or(env.Getenv("SHELL"), "/bin/sh")}
+	o.Serves = c.Bool(flagServe)
+	if o.Serves && len(o.Args) > 0 {
+		return o, usageError("--%s runs no command: remove one of the two", flagServe)
 	}
-	o.Path, err = exec.LookPath(o.Args[0])
-	if err != nil {
-		return o, notStarted(err)
+	if o.Serves {
+		o.Done = endOfUser(env.Stdin)
+	} else if err := findCommand(env, &o); err != nil {
+		return o, err
 	}
 	for i, stream := range []any{env.Stdin, termtext.Unguarded(env.Stdout), termtext.Unguarded(env.Stderr)} {
 		o.Streams[i], _ = stream.(*os.File)
@@ -133,6 +145,36 @@ func upOptions(env Env, c *cli.Context) (o up.Options, err error) {
 	}
 	o.Dir, err = os.Getwd()
 	return o, err
+}
+
+func findCommand(env Env, o *up.Options) (err error) {
+	if len(o.Args) == 0 {
+		o.IsShell = true
+		o.Args = []string{cmp.Or(env.Getenv("SHELL"), "/bin/sh")}
+	}
+	o.Path, err = exec.LookPath(o.Args[0])
+	if err != nil {
+		return notStarted(err)
+	}
+	return nil
+}
+
+// endOfUser returns a channel that is closed at the end of stdin, or of the parent process. The children of a killed test runner may keep
+// its pipe open.
+func endOfUser(stdin io.Reader) <-chan struct{} {
+	const interval = 100 * time.Millisecond
+	ctx, end := context.WithCancel(context.Background())
+	go func() {
+		defer end()
+		_, _ = io.Copy(io.Discard, stdin) // an error ends it too
+	}()
+	parent := os.Getppid()
+	go func() {
+		defer end()
+		for os.Getppid() == parent && wait.Sleep(ctx, interval) {
+		}
+	}()
+	return ctx.Done()
 }
 
 // announceCluster writes to stderr, because stdout belongs to the command.

@@ -20,6 +20,7 @@ const (
 	portsPerSlot       = 10 // a service may derive further ports from its first one
 	firstPort          = 20000
 	firstEphemeralPort = 32768
+	maxPort            = 65535
 	slotsPerSubnet     = 250
 )
 
@@ -42,8 +43,10 @@ func (e endpoint) at(port int) netip.AddrPort { return netip.AddrPortFrom(e.host
 
 func (e endpoint) slotPort() int { return firstPort + e.slot*portsPerSlot }
 
-func (e endpoint) isInSlot(l procs.Listener) bool {
-	offset := int(l.Address.Port()) - e.slotPort()
+func (e endpoint) isInSlot(l procs.Listener) bool { return e.hasInSlot(int(l.Address.Port())) }
+
+func (e endpoint) hasInSlot(port int) bool {
+	offset := port - e.slotPort()
 	return 0 <= offset && offset < portsPerSlot
 }
 

@@ -34,6 +34,7 @@ const (
 type guard struct {
 	endpoints []endpoint
 	family    procs.Mark
+	follow    func(listening [][]netip.AddrPort) // gets the addresses of each node at each check; may be nil
 	lost      chan struct{}
 	conflict  error // set before lost is closed
 
@@ -69,7 +70,21 @@ func (g *guard) CheckPorts(further ...netip.AddrPort) error {
 	if reason := g.findConflict(slices.Concat(g.destinations, further)); reason != "" {
 		g.lose(reason)
 	}
+	if g.follow != nil {
+		g.follow(g.listening())
+	}
 	return g.conflict
+}
+
+// listening needs mu.
+func (g *guard) listening() [][]netip.AddrPort {
+	byNode := make([][]netip.AddrPort, len(g.endpoints))
+	for l, owner := range g.owners {
+		if owner >= 0 {
+			byNode[owner] = append(byNode[owner], l.Address)
+		}
+	}
+	return byNode
 }
 
 // updateOwners reads the descriptors of processes only if a listener is new.
@@ -87,6 +102,12 @@ func (g *guard) updateOwners() {
 	g.owners = owners
 	for l, pid := range procs.Holders(added, g.family.InFamily) {
 		g.owners[l] = g.nodeOf(pid)
+	}
+	// A node that is being started has the sockets of this process, and this process has its mark.
+	for l := range procs.Holders(added, func(pid int) bool { return pid == os.Getpid() }) {
+		if g.owners[l] != otherProgram {
+			g.owners[l] = client
+		}
 	}
 }
 
@@ -149,15 +170,20 @@ func (g *guard) isEnding(pid int) bool {
 	return err != nil
 }
 
-// checkUDP refuses a fixed UDP port, which another campaign could take while the node is down. It is too slow for each request.
-func (g *guard) checkUDP(node int) {
-	fixed := slices.DeleteFunc(procs.Listeners(), func(l procs.Listener) bool { return !l.UDP || g.endpoints[node].allows(l) })
-	held := procs.Holders(fixed, markOf(g.family, node).IsOn)
+// checkUDP returns the UDP sockets of a node. It refuses a fixed port, which another campaign could take while the node is down. It is too
+// slow for each request.
+func (g *guard) checkUDP(node int) (bound []netip.AddrPort) {
+	sockets := slices.DeleteFunc(procs.Listeners(), func(l procs.Listener) bool { return !l.UDP })
+	held := procs.Holders(sockets, func(pid int) bool { return pid != os.Getpid() && markOf(g.family, node).IsOn(pid) })
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for l := range held {
-		g.lose(cannotShare(node, l))
+		bound = append(bound, l.Address)
+		if !g.endpoints[node].allows(l) {
+			g.lose(cannotShare(node, l))
+		}
 	}
+	return bound
 }
 
 // lose records the first conflict. The caller holds mu.
@@ -173,20 +199,18 @@ func cannotShare(node int, l procs.Listener) string {
 		"let it listen on {{.Host}} or {{.Port}} only, or use a sandbox", node, l.Address)
 }
 
-// AwaitOwnPort waits until a process of a node listens on its port. cluster.Node calls it at each start, before the first request.
-func (g *guard) AwaitOwnPort(ctx context.Context, n cluster.NodeConfig) error {
+// awaitListener waits until a process of a node listens on its port, if it has one.
+func (g *guard) awaitListener(ctx context.Context, n cluster.NodeConfig) error {
 	e := g.endpoints[n.Index]
 	if e.HasNoPort {
-		return g.CheckPorts()
+		return nil
 	}
-	err := cluster.AwaitOutput(ctx, n, pollInterval, func(context.Context) error {
+	return cluster.AwaitOutput(ctx, n, pollInterval, func(context.Context) error {
 		if g.CheckPorts() == nil && !g.adoptPort(n.Index) {
 			return fmt.Errorf("no process of the node listens on %v", e.at(e.port()))
 		}
 		return nil
 	})
-	g.checkUDP(n.Index)
-	return cmp.Or(g.CheckPorts(), err) // a conflict explains why a node has exited
 }
 
 // adoptPort reports whether a node listens on its port. If that is unknown, any port at its address counts, and is guarded from now on.

@@ -20,12 +20,17 @@ const Name = "plain"
 
 // Kind returns the lab for a system and its usual number of nodes.
 //
-// It lacks lab.Commands: the commands of a user's fault, such as tc or pkill, would hit the host.
+// It lacks lab.Commands: the commands of a user's fault, such as tc or pkill, would hit the host. It intercepts only the
+// connections between different roles: see network.Intercept.
 func Kind(service system.Kind, size int) lab.Kind {
+	capabilities := []lab.Capability{lab.Signals, lab.Programs, lab.LocalFiles, lab.LocalProcesses}
+	if service.Roles.AreDifferent() {
+		capabilities = append(capabilities, lab.Connections)
+	}
 	return lab.Kind{
 		Name:         Name,
-		Capabilities: []lab.Capability{lab.Signals, lab.Programs, lab.LocalFiles, lab.LocalProcesses},
-		Host:         hostprobe.WithoutSandbox(host{}),
+		Capabilities: capabilities,
+		Host:         relayingHost{hostprobe.WithoutSandbox(host{})},
 		SharesHost:   true,
 		Check:        func(ctx context.Context) error { return check(ctx, service, size) },
 		Open:         func(ctx context.Context, nodes int) (lab.Lab, error) { return open(ctx, service, nodes) },
@@ -51,6 +56,11 @@ func check(ctx context.Context, service system.Kind, nodes int) error {
 func unavailable(service system.Kind, err error) error {
 	return &lab.UnavailableError{Err: fmt.Errorf("%s cannot run without a sandbox: %w", service.Name, err)}
 }
+
+// relayingHost is a feature.Relayer.
+type relayingHost struct{ *hostprobe.Host }
+
+func (relayingHost) RelaysConnections() {}
 
 type host struct{ sandboxlab.Host }
 

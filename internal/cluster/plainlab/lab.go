@@ -1,10 +1,13 @@
 package plainlab
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -18,12 +21,19 @@ import (
 	"chaosctl/internal/sys/wait"
 )
 
-// watchInterval is the time between two checks of the ports that no request has asked for.
-const watchInterval = 20 * time.Millisecond
+const (
+	// watchInterval is the time between two checks of the ports that no request has asked for.
+	watchInterval = 20 * time.Millisecond
+	// bypassInterval is longer, because the kernel takes a millisecond to list the connections.
+	bypassInterval = 50 * time.Millisecond
+)
 
 type plainLab struct {
 	*guard
 	machine      *machine
+	network      *network
+	private      map[int]*privateServer // by node
+	current      atomic.Pointer[cluster.Cluster]
 	claims       claim.Set
 	stopReaping  func()
 	stopWatching func()
@@ -38,17 +48,34 @@ func open(ctx context.Context, service system.Kind, nodes int) (lab.Lab, error) 
 	if err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); err != nil { // for the exit status of daemons
 		return nil, fmt.Errorf("open the plain lab: inherit orphans: %w", err)
 	}
-	l := &plainLab{}
+	l := &plainLab{private: map[int]*privateServer{}}
 	endpoints, err := claimEndpoints(ctx, &l.claims, service, nodes)
+	var ofRelays []endpoint
+	if err == nil {
+		ofRelays, err = claimEndpoints(ctx, &l.claims, service, nodes)
+	}
 	if err != nil {
 		l.claims.Release()
 		return nil, unavailable(service, err)
 	}
 	l.guard = newGuard(endpoints, family)
+	l.guard.follow = l.follow
 	l.machine = newMachine(endpoints, family)
+	l.network = newNetwork(l.machine, newRelays(endpoints, ofRelays))
+	for node, e := range endpoints {
+		l.destinations = append(l.destinations, ofRelays[node].destinations()...)
+		if e.Socket != "" {
+			l.private[node] = &privateServer{endpoint: e}
+		}
+	}
 	l.stopReaping = procs.ReapOrphans()
 	ctx, l.stopWatching = context.WithCancel(context.WithoutCancel(ctx))
 	l.watching.Go(func() { l.watch(ctx) })
+	l.watching.Go(func() {
+		for wait.Sleep(ctx, bypassInterval) {
+			l.network.findBypasses()
+		}
+	})
 	return l, nil
 }
 
@@ -62,8 +89,31 @@ func (l *plainLab) watch(ctx context.Context) {
 	}
 }
 
-func (l *plainLab) Address(node int) string                         { return l.machine.Address(node) }
-func (l *plainLab) Network() lab.Network                            { return nil }
+// follow lets the listeners of the lab accept connections only while their nodes do. It gets the addresses at which those listen.
+func (l *plainLab) follow(listening [][]netip.AddrPort) {
+	nodes := l.current.Load()
+	if nodes == nil {
+		return
+	}
+	for node, server := range l.private {
+		if !nodes.Nodes()[node].Running() {
+			server.refuse()
+		}
+		if server.accepts() {
+			listening[node] = append(listening[node], server.at(server.endpoint.port()))
+		}
+	}
+	l.network.relays.follow(listening)
+}
+
+func (l *plainLab) Address(node int) string {
+	if node == l.network.caller() {
+		return localhost().String()
+	}
+	return l.machine.Address(node)
+}
+
+func (l *plainLab) Network() lab.Network                            { return l.network }
 func (l *plainLab) Rejoin(int) error                                { return nil }
 func (l *plainLab) Reaches(context.Context, lab.Link) (bool, error) { return true, nil }
 
@@ -78,17 +128,24 @@ func (l *plainLab) NewCluster(server cluster.Server, configs []cluster.NodeConfi
 	if err := l.CheckPorts(); err != nil {
 		return nil, err
 	}
-	runtime := guardedRuntime{sandboxlab.NewRuntime(l.machine, len(configs)), l.guard}
-	nodes, err := cluster.NewFor(server, runtime, configs, cluster.Options{LogDir: logDir})
+	l.network.relays.closeAll()
+	runtime := guardedRuntime{sandboxlab.NewRuntime(l.machine, len(configs)), l}
+	nodes, err := cluster.NewFor(server, runtime, l.network.adopt(configs), cluster.Options{LogDir: logDir})
 	if err != nil {
 		return nil, err
 	}
+	l.current.Store(nodes)
 	return plainCluster{nodes, runtime.Nodes(nodes)}, nil
 }
 
 func (l *plainLab) Close() error {
 	l.stopWatching()
 	l.watching.Wait()
+	l.current.Store(nil)
+	l.network.relays.closeAll()
+	for _, server := range l.private {
+		server.close()
+	}
 	l.machine.spawner.Close()
 	l.stopReaping()
 	l.claims.Release()
@@ -98,7 +155,21 @@ func (l *plainLab) Close() error {
 // guardedRuntime adds AwaitOwnPort to the runtime of the sandbox.
 type guardedRuntime struct {
 	*sandboxlab.Runtime
-	*guard
+	lab *plainLab
+}
+
+// AwaitOwnPort waits until a node listens. cluster.Node calls it at each start, before the first request.
+func (r guardedRuntime) AwaitOwnPort(ctx context.Context, n cluster.NodeConfig) error {
+	l := r.lab
+	if server := l.private[n.Index]; server != nil {
+		err := server.open(ctx, n)
+		return cmp.Or(l.CheckPorts(), err) // a conflict explains why the port does not open
+	}
+	err := l.awaitListener(ctx, n)
+	for _, bound := range l.checkUDP(n.Index) {
+		l.network.relays.passDatagrams(n.Index, bound)
+	}
+	return cmp.Or(l.CheckPorts(), err) // a conflict explains why a node has exited
 }
 
 type plainCluster struct {

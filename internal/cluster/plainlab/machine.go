@@ -3,6 +3,7 @@ package plainlab
 import (
 	"context"
 	"errors"
+	"os"
 	"os/exec"
 	"sync/atomic"
 
@@ -52,10 +53,25 @@ func (m *machine) Start(ctx context.Context, node int, cmd *exec.Cmd) error {
 // at the same moment.
 func (m *machine) Owns(node, pid int) bool {
 	isMarked := m.owners[node].Load()
-	if isMarked == nil || !(*isMarked)(pid) {
-		return false
-	}
+	return isMarked != nil && (*isMarked)(pid) && !isInOwnSession(pid)
+}
+
+// isInOwnSession also reports true for a process that has ended.
+func isInOwnSession(pid int) bool {
 	own, _ := unix.Getsid(0) // it cannot fail
 	session, err := unix.Getsid(pid)
-	return err == nil && session != own
+	return err != nil || session == own
+}
+
+// nodeOf returns the node whose mark a process has, or noNode. This process has that of a node while it starts one.
+func (m *machine) nodeOf(pid int) int {
+	if pid == os.Getpid() || !m.family.InFamily(pid) {
+		return noNode
+	}
+	for node := range m.endpoints {
+		if markOf(m.family, node).IsOn(pid) {
+			return node
+		}
+	}
+	return noNode
 }

@@ -1,24 +1,42 @@
 package sandboxlab
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"net"
+	"os"
 	"os/exec"
 	"slices"
+	"strings"
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
+	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
+	"chaosctl/internal/sys/each"
+	"chaosctl/metrics/history"
 )
 
-// CallerHost is a lab in which a user's command can have a network of its own.
+// The roles of the caller, and of the nodes of a system without roles. In a lab with a caller, the names of all roles resolve.
+const (
+	CallerRole  = "command"
+	DefaultRole = "server"
+)
+
+// CallerHost is a lab in which faults can hit the connections of a user's command.
 type CallerHost interface {
 	// WithCaller returns the lab with a further address, which follows those of the nodes. No cluster owns the processes there. The
-	// function enter runs another one in that network and with its host name. Call WithCaller before any other use of the lab.
+	// function enter runs another one in that network and with its host name. It is nil if the caller stays on the network of the host.
+	// Call WithCaller before any other use of the lab.
 	WithCaller(nodes int) (_ lab.Lab, enter func(context.Context, func() error) error, _ error)
+	// AddressForCaller is lab.Lab.Address as the caller must be given it.
+	AddressForCaller(node int) string
 	// HasPacketsInFlight reports whether a connection of the caller waits for an acknowledgement of TCP.
 	HasPacketsInFlight(ctx context.Context, caller int) bool
+	// WasReached reports whether the caller may ever have tried to reach a node, also in vain.
+	WasReached(ctx context.Context, caller int) bool
 }
 
 // WithCaller implements CallerHost.
@@ -28,12 +46,57 @@ func (l sandboxLab) WithCaller(nodes int) (lab.Lab, func(context.Context, func()
 	return l, enter, l.network.Grow(nodes + 1)
 }
 
+// AddressForCaller implements CallerHost.
+func (l sandboxLab) AddressForCaller(node int) string { return l.Address(node) }
+
+// WasReached implements CallerHost. A connection that a port on the caller's localhost has refused counts too.
+func (l sandboxLab) WasReached(ctx context.Context, caller int) bool {
+	wasReached := true // unless the counters say otherwise
+	_ = l.network.Do(ctx, caller, func() error {
+		links, linksErr := netlink.LinkList()
+		counters, countersErr := os.ReadFile("/proc/thread-self/net/snmp")
+		if err := errors.Join(linksErr, countersErr); err != nil {
+			return err
+		}
+		wasReached = slices.ContainsFunc(links, hasSent) || failedConnects(string(counters)) != "0"
+		return nil
+	})
+	return wasReached
+}
+
+func hasSent(link netlink.Link) bool {
+	a := link.Attrs()
+	return a.Flags&net.FlagLoopback == 0 && (a.Statistics == nil || a.Statistics.TxPackets > 0)
+}
+
+// failedConnects reads a counter from a table in which a line of names precedes a line of values.
+func failedConnects(counters string) string {
+	var rows [][]string
+	for line := range strings.Lines(counters) {
+		if strings.HasPrefix(line, "Tcp:") {
+			rows = append(rows, strings.Fields(line))
+		}
+	}
+	if len(rows) != 2 || len(rows[0]) != len(rows[1]) {
+		return ""
+	}
+	return rows[1][max(0, slices.Index(rows[0], "AttemptFails"))]
+}
+
+// roleNames returns the aliases of nodes that have no others. The first one of a node is the name of its address.
+func roleNames(configs []cluster.NodeConfig) [][]string {
+	return each.Map(configs, func(n cluster.NodeConfig) []string {
+		return []string{history.NodeName(n.Index), cmp.Or(n.Roles.Of(n.Index).Name, DefaultRole)}
+	})
+}
+
 // placeUnits returns the machine for the nodes and jobs of a cluster, and their aliases by address.
 func (l sandboxLab) placeUnits(nodes int, aliases [][]string) (Machine, [][]string) {
-	if !l.hasCaller || len(aliases) <= nodes {
+	if !l.hasCaller {
 		return l.network, aliases
 	}
-	return besideCaller{l.network, nodes}, slices.Insert(slices.Clone(aliases), nodes, nil)
+	ofCaller := []string{history.NodeName(nodes), CallerRole, "host.docker.internal"}
+	return besideCaller{l.network, nodes}, slices.Insert(slices.Clone(aliases), nodes, ofCaller)
 }
 
 // besideCaller moves the jobs of a cluster behind the caller. A job in its network would count the user's command among its processes.

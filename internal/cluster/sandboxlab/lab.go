@@ -103,6 +103,10 @@ func (l sandboxLab) NewCluster(server cluster.Server, configs []cluster.NodeConf
 	if named, ok := server.(aliased); ok {
 		aliases = named.Aliases()
 	}
+	needsNames := aliases != nil // other nodes also work on a host that lets no name server be set
+	if l.hasCaller && aliases == nil {
+		aliases = roleNames(configs)
+	}
 	machine, aliases := l.placeUnits(len(configs), aliases)
 	if err := l.network.Grow(len(aliases)); err != nil {
 		return nil, err
@@ -114,10 +118,14 @@ func (l sandboxLab) NewCluster(server cluster.Server, configs []cluster.NodeConf
 		return nil, err
 	}
 	c := localCluster{Cluster: nodes, nodes: runtime.Nodes(nodes), tmp: l.tmp, silencer: runtime.silencer, stopNames: func() error { return nil }}
-	if aliases != nil {
-		if c.stopNames, err = l.network.ServeAliases(aliases); err != nil {
-			return nil, errors.Join(err, nodes.Close(context.Background()))
-		}
+	if aliases == nil {
+		return c, nil
+	}
+	stopNames, err := l.network.ServeAliases(aliases)
+	if err == nil {
+		c.stopNames = stopNames
+	} else if needsNames {
+		return nil, errors.Join(err, nodes.Close(context.Background()))
 	}
 	return c, nil
 }

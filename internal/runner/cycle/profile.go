@@ -41,7 +41,7 @@ func (p *profileRecorder) watchLinks(ctx context.Context) {
 		return
 	}
 	if p.profiler == nil {
-		p.profiler = profiler.New(ctx, p.nodes.all(), p.nodes.harness.Hooks)
+		p.profiler = profiler.New(ctx, p.plan.place, p.nodes.all(), p.nodes.harness.Hooks)
 		p.profiler.WatchRequests(ctx, p.nodes.harness.Proxy)
 	}
 	p.profiler.WatchLinks()
@@ -50,7 +50,7 @@ func (p *profileRecorder) watchLinks(ctx context.Context) {
 // watchNodes follows the warm-up, because no fault can reach the steps that only a new node takes. Short cycles observe the leader. Those
 // with a long load observe a follower, which slows the clients down less.
 func (p *profileRecorder) watchNodes(ctx context.Context) {
-	if p.observes(profile.Functions) {
+	if p.observes(profile.Functions) && !profiler.SeesOnlyRequests(p.plan.place) {
 		p.functions.begin(ctx)
 	}
 	if p.observes(profile.Operations) { // it watches no steps, which would slow the operations down

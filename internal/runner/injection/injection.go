@@ -140,6 +140,7 @@ func (i *injection) Heal(ctx context.Context) error {
 		_ = i.readClaim(ctx) // a failure is in the claim
 	}
 	window := i.evidence.verify(i.claim)
+	w.noteBypasses(&window)
 	if times.Healed = healed; err != nil {
 		window.Reason = clean(err.Error(), maxText)
 	}

@@ -8,8 +8,8 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// Requests returns FaultWindow.Requests of an injection of a harness. Their next requests may come long after the heal.
-func Requests(active fault.Injection) (all []history.RequestHit) {
+// Hits returns the first requests that an injection of a harness has hit. Their next requests may come long after the heal.
+func Hits(active fault.Injection) []proxy.Hit {
 	i, ok := active.(*injection)
 	if !ok {
 		return nil
@@ -18,8 +18,14 @@ func Requests(active fault.Injection) (all []history.RequestHit) {
 	if !ok {
 		return nil
 	}
-	for _, hit := range aimed.Hits() {
-		at := i.witness.started + hit.At.Sub(i.witness.startedAt)
+	return aimed.Hits()
+}
+
+// Requests returns Hits as FaultWindow.Requests.
+func Requests(active fault.Injection) (all []history.RequestHit) {
+	for _, hit := range Hits(active) {
+		w := active.(*injection).witness
+		at := w.started + hit.At.Sub(w.startedAt)
 		all = append(all, history.RequestHit{
 			AtUS: at.Microseconds(), From: hit.From, To: hit.To, Name: hit.Request, Outcome: string(hit.Outcome),
 			HeldMS: hit.Held.Milliseconds(), GaveUp: hit.GaveUp, Next: hit.Next, Response: hit.Response, Unfinished: hit.Unfinished,

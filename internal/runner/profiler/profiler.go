@@ -25,7 +25,8 @@ type Profiler struct {
 	proxy   *proxy.Proxy // nil unless it watches requests
 	gaps    []string
 
-	beforeLoad Mark
+	seesOnlyRequests bool
+	beforeLoad       Mark
 }
 
 // hookedNode has no hook if it is trusted or stands for a third party. Only its links are observed.
@@ -35,11 +36,11 @@ type hookedNode struct {
 }
 
 // New returns a profiler for nodes that are local processes. Observing is cheap from the next start of a node on.
-func New(ctx context.Context, nodes []lab.Node, hooks *callhook.Cluster) *Profiler {
-	p := &Profiler{}
+func New(ctx context.Context, place lab.Kind, nodes []lab.Node, hooks *callhook.Cluster) *Profiler {
+	p := &Profiler{seesOnlyRequests: SeesOnlyRequests(place)}
 	for i, n := range nodes {
 		node := hookedNode{Node: n}
-		if config := n.Config(); config.Roles.Of(i).IsTested() && tracer.IsAvailable(ctx) {
+		if config := n.Config(); !p.seesOnlyRequests && config.Roles.Of(i).IsTested() && tracer.IsAvailable(ctx) {
 			node.hook = hooks.Node(i, config.Dir, n.WrapCommand)
 			node.hook.Expect(ctx, callhook.Needs(node.task()))
 		}
@@ -54,7 +55,7 @@ func (n hookedNode) task() tracer.Task {
 
 // WatchLinks begins to record the traffic between the nodes.
 func (p *Profiler) WatchLinks() {
-	if len(p.nodes) < 2 {
+	if len(p.nodes) < 2 || p.seesOnlyRequests {
 		return
 	}
 	var err error
@@ -68,6 +69,10 @@ func (p *Profiler) WatchLinks() {
 // nodes in their order, from a given one, and returns once it sees their calls.
 func (p *Profiler) WatchSteps(ctx context.Context, first int) {
 	p.BeginLoad()
+	if p.seesOnlyRequests {
+		p.gaps = append(p.gaps, "no profile of files and functions: the nodes do not run in a sandbox, so they cannot be traced")
+		return
+	}
 	if !tracer.IsAvailable(ctx) {
 		p.gaps = append(p.gaps, "no profile of files: this program lacks the built-in faults, and so the tracer")
 		return
@@ -96,6 +101,9 @@ func (p *Profiler) Stop() profile.Profile {
 		p.sniffer = nil
 	}
 	p.addRequests(&result)
+	if p.seesOnlyRequests {
+		result.Links = linksOf(result.Requests)
+	}
 	if len(result.Steps) == profile.MaxSteps || len(result.Links) == profile.MaxLinks {
 		result.Gaps = append(result.Gaps, profile.FullGap)
 	}
@@ -107,8 +115,12 @@ func Obstacle(place lab.Kind) string {
 	switch {
 	case !place.IsDisposable():
 		return "no profile: an existing service is not traced"
+	case place.SharesHost && place.Can(lab.Connections):
 	case !place.Sandboxed || !place.Can(lab.LocalProcesses):
 		return "no profile: the nodes do not run in a sandbox of this host, so they cannot be traced"
 	}
 	return ""
 }
+
+// SeesOnlyRequests reports whether the files, the functions and the packets of nodes stay hidden in a lab without an Obstacle.
+func SeesOnlyRequests(place lab.Kind) bool { return place.SharesHost }

@@ -59,6 +59,12 @@ func (p *Profiler) addRequests(to *profile.Profile) {
 			}
 		}
 	}
+	for _, l := range p.proxy.Bypasses() {
+		if from, to := roles.Of(l.From), roles.Of(l.To); !from.CanReplace(to) {
+			link := profile.Request{From: from.Name, To: to.Name}.Link()
+			gaps = append(gaps, fmt.Sprintf("on %s, connections bypass the listener of the plain lab, so only a sandbox can hit their requests", link))
+		}
+	}
 	slices.Sort(gaps)
 	to.Gaps = append(to.Gaps, slices.Compact(gaps)...)
 	for r, count := range counts {
@@ -73,6 +79,20 @@ func (p *Profiler) addRequests(to *profile.Profile) {
 		to.Requests = to.Requests[:profile.MaxRequests]
 		to.Gaps = append(to.Gaps, fmt.Sprintf("no complete profile: it has only the %d most frequent requests", profile.MaxRequests))
 	}
+}
+
+// linksOf returns the links that have carried some requests. Their ports are unknown.
+func linksOf(requests []profile.Request) (links []profile.Link) {
+	for _, r := range requests {
+		link := profile.Link{From: r.From, To: r.To, Protocol: profile.TCP}
+		if r.Protocol == profile.HTTP {
+			link.Protocol = profile.HTTP
+		}
+		if !slices.Contains(links, link) {
+			links = append(links, link)
+		}
+	}
+	return links
 }
 
 // hiddenNames says why requests of the load lack their names, on a link at whose requests the search aims.

@@ -65,6 +65,9 @@ type Prover interface {
 	Prove(ctx context.Context, f Feature) error
 }
 
+// Relayer is a lab.Host whose lab intercepts connections with listeners. It needs neither iptables nor Redirect.
+type Relayer interface{ RelaysConnections() }
+
 type allowedKey struct{}
 
 // AllowProbes returns a context in which Require may start this executable. A program that only plans campaigns need not serve child

@@ -65,10 +65,10 @@ func Holders(listeners []Listener, matches func(pid int) bool) map[Listener]int 
 
 // tcpListeners asks sock_diag(7) if the kernel has it. The table in /proc takes milliseconds, even without connections.
 func tcpListeners(family byte, table string) (found []Listener) {
-	const requestSize, answerSize, listening = 56, 72, 10 // of inet_diag_req_v2 and inet_diag_msg; TCP_LISTEN
+	const listening = 10 // TCP_LISTEN
 	query := binary.NativeEndian.AppendUint32([]byte{family, unix.IPPROTO_TCP, 0, 0}, 1<<listening)
 	request := nl.NewNetlinkRequest(nl.SOCK_DIAG_BY_FAMILY, unix.NLM_F_DUMP)
-	request.AddRawData(append(query, make([]byte, requestSize-len(query))...))
+	request.AddRawData(append(query, make([]byte, querySize-len(query))...))
 	answers, err := request.Execute(unix.NETLINK_INET_DIAG, nl.SOCK_DIAG_BY_FAMILY)
 	if err != nil || slices.ContainsFunc(answers, func(a []byte) bool { return len(a) < answerSize }) {
 		return readListeners(ownDir, table)
@@ -197,8 +197,8 @@ func readListeners(dir, table string) (found []Listener) {
 }
 
 type socketRow struct {
-	local, remote, state, inode string
-	isUDP                       bool
+	local, remote, state, uid, inode string
+	isUDP                            bool
 }
 
 // readTable reads a table of sockets, such as tcp6, in the network namespace of a folder in /proc.
@@ -212,7 +212,7 @@ func readTable(dir, table string) iter.Seq[socketRow] {
 		lines := bufio.NewScanner(file)
 		for lines.Scan(); lines.Scan(); { // after the heading
 			f := strings.Fields(lines.Text())
-			if len(f) >= 10 && !yield(socketRow{f[1], f[2], f[3], f[9], strings.HasPrefix(table, "udp")}) {
+			if len(f) >= 10 && !yield(socketRow{f[1], f[2], f[3], f[7], f[9], strings.HasPrefix(table, "udp")}) {
 				return
 			}
 		}

@@ -42,6 +42,9 @@ type conn struct {
 	isDetached bool          // nothing is relayed any more, and a stage decides what the client learns
 	handshake  []*request
 
+	caller       int // see Proxy.IdentifyCallers
+	isIdentified bool
+
 	lastLogged *Logged
 	unended    []*Logged
 	lastChange *Logged
@@ -130,6 +133,9 @@ func (c *conn) receiveRequests() {
 			c.requestsEnded(err, lastSent)
 			c.requests.push(chunk{end: err})
 			return
+		}
+		if lastSent.IsZero() {
+			c.identifyCaller()
 		}
 		next := c.tracker.fromClient(data, c.openHits.Load() > 0)
 		lastSent = next.arrived

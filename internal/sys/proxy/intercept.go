@@ -27,6 +27,7 @@ func intercept(ctx context.Context, s fault.Setup, ports fault.PortSet) (*Proxy,
 		network = n.Transparent()
 	}
 	p := &Proxy{}
+	p.bypassed, _ = network.(Bypassed)
 	s.Cleanup(func(context.Context) error {
 		p.Close()
 		return nil

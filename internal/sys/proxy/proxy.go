@@ -19,6 +19,8 @@ type Dial func(context.Context) (*net.TCPConn, error)
 
 // Proxy relays connections, unchanged unless it has a Fault or a Rule. Its zero value is ready for use.
 type Proxy struct {
+	bypassed Bypassed // nil if all connections pass
+
 	mu       sync.Mutex // guards the fields below and those of connections and faults that say so
 	stages   []*stage   // the active ones, oldest first
 	conns    map[*conn]struct{}
@@ -34,6 +36,11 @@ type Proxy struct {
 
 	isLogging bool
 	log       []*Logged
+
+	// See IdentifyCallers:
+	identified int
+	identify   func(*net.TCPConn) int
+	byCaller   map[int]int64
 }
 
 // Relay relays a connection to the node that dial connects to. It returns when the connection has ended.

@@ -14,6 +14,9 @@ func (p *Proxy) record(c *conn, next chunk) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.messages[c.link]++
+	if c.isIdentified {
+		p.byCaller[c.caller]++
+	}
 	c.logRequests(next)
 	if next.exchanges != nil && next.exchanges.head() != nil {
 		c.noteHandshake(next.exchanges.head().request)

@@ -4,6 +4,7 @@ package runas
 import (
 	"fmt"
 	"os"
+	"os/exec"
 	"slices"
 	"syscall"
 
@@ -25,6 +26,28 @@ func User(ids *syscall.Credential, f Folders) (*syscall.SysProcAttr, error) {
 		return &syscall.SysProcAttr{Credential: ids}, nil
 	}
 	return Imitation(ids, f)
+}
+
+// WithoutNamespace lets a command of root run as a user, on a host that forbids namespaces. Below a closed folder, it keeps root's access to
+// files. That needs setpriv, because Go changes to the folder of a command before the command has that access.
+func WithoutNamespace(cmd *exec.Cmd, ids *syscall.Credential, f Folders) error {
+	if err := filetree.GiveAway(f.Data, ids); err != nil {
+		return fmt.Errorf("this process cannot give files to another user (%w)", err)
+	}
+	if needed, _ := f.closed(); len(needed) == 0 {
+		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: ids}
+		return nil
+	}
+	setpriv, err := exec.LookPath("setpriv")
+	if err != nil {
+		return fmt.Errorf("another user needs setpriv to reach %s (%w)", f.Data, err)
+	}
+	cmd.Args = append([]string{
+		setpriv, fmt.Sprint("--reuid=", ids.Uid), fmt.Sprint("--regid=", ids.Gid), "--clear-groups", "--pdeathsig=keep",
+		"--inh-caps=+dac_override", "--ambient-caps=+dac_override", cmd.Path,
+	}, cmd.Args[1:]...)
+	cmd.Path = setpriv
+	return nil
 }
 
 // Imitation returns the attributes of a command in a user namespace. There it has the ids of a user, but the files and rights of the

@@ -31,7 +31,7 @@ func StartLive(ctx context.Context, client api.Client, faults string) (*Live, er
 		l.roles = append(l.roles, history.Role{Name: n.Role, Count: 1})
 	}
 	l.roles = append(l.roles, history.Role{Name: live.CallerRole, Count: 1})
-	l.started, err = client.Start(ctx, faults)
+	l.started, err = client.Start(ctx, faults, true)
 	return l, err
 }
 

@@ -33,8 +33,8 @@ func addCaller(ctx context.Context, l lab.Lab, nodes int) (lab.Lab, *caller, err
 		return l, c, nil
 	}
 	l, enter, err := host.WithCaller(nodes)
-	if err != nil {
-		return nil, nil, err
+	if err != nil || enter == nil {
+		return l, c, err
 	}
 	err = enter(ctx, func() error {
 		for _, kind := range []string{"net", "uts"} {
@@ -49,8 +49,13 @@ func addCaller(ctx context.Context, l lab.Lab, nodes int) (lab.Lab, *caller, err
 	return l, c, err
 }
 
+func (c *caller) hasOwnNetwork() bool { return len(c.namespaces) > 0 }
+
 // do runs a function on a thread in the namespaces, which ends afterwards.
 func (c *caller) do(job func() error) error {
+	if !c.hasOwnNetwork() {
+		return job()
+	}
 	result := make(chan error)
 	go func() {
 		runtime.LockOSThread()
@@ -81,7 +86,8 @@ func (c *caller) listen(ctx context.Context) (listener net.Listener, err error) 
 
 func (c *caller) dial(ctx context.Context, address string) (conn *net.TCPConn, err error) {
 	err = c.do(func() error {
-		dialed, err := new(net.Dialer).DialContext(ctx, "tcp4", address)
+		dialer := net.Dialer{KeepAlive: -1} // its probes would find a dead peer for a client that sends none
+		dialed, err := dialer.DialContext(ctx, "tcp4", address)
 		conn, _ = dialed.(*net.TCPConn)
 		return err
 	})
@@ -90,7 +96,7 @@ func (c *caller) dial(ctx context.Context, address string) (conn *net.TCPConn, e
 
 // start starts the command as a user. The disks are the folders of the nodes.
 func (c *caller) start(cmd *exec.Cmd, uid, gid int, disks []string) error {
-	if len(c.namespaces) == 0 {
+	if !c.hasOwnNetwork() {
 		return cmd.Start()
 	}
 	if uid != os.Geteuid() { // the sandbox shows the user as root, and many programs refuse to run as that

@@ -4,10 +4,13 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
 	"os"
+	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -22,6 +25,7 @@ import (
 	"chaosctl/internal/sys/privatetmp"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/internal/tools/up/api"
+	"chaosctl/internal/tools/up/callers"
 	"chaosctl/internal/tools/up/live"
 	"chaosctl/runner/event"
 )
@@ -36,16 +40,18 @@ type task struct {
 	Refused  map[string]*fault.UnsupportedError
 	Dir      string
 	Logs     string
-	Loopback []string
+	Loopback []string // of hostPorts
 	Command  command
+	Serves   bool // as Options.Serves
 }
 
 // report is the step of an event. It has one of its fields.
 type report struct {
-	Line    string       // of progress
-	Cluster *api.Cluster // is ready
-	Status  *int         // of the command
-	Problem string       // a crash or a missed power cut that no response has reported
+	Line       string       // of progress
+	Cluster    *api.Cluster // is ready
+	Status     *int         // of the command
+	IsUntested bool         // comes with Status: see live.ErrNeverReached
+	Problem    string       // a crash or a missed power cut that no response has reported
 }
 
 // Serve returns the child process of Plan.Run. The function returns the registry of a campaign.
@@ -86,10 +92,12 @@ func stopReason(err error) *event.StopReason {
 // host is a run in its child process.
 type host struct {
 	task
-	parent  *child.Parent
-	streams [3]*os.File
-	control control
-	caller  *caller
+	parent   *child.Parent
+	streams  [3]*os.File
+	control  control
+	caller   *caller
+	callers  *callers.Registry
+	follower portFollower
 }
 
 // inheritFiles takes child.Options.Files, and keeps them from the nodes.
@@ -134,14 +142,43 @@ func (h *host) run(ctx context.Context, catalog *live.Catalog) (err error) {
 	if err != nil {
 		return err
 	}
+	if err := h.openLocalhost(ctx, session, nodes); err != nil {
+		return err
+	}
 	listener, err := h.caller.listen(ctx)
 	if err != nil {
 		return fmt.Errorf("open the port of the API: %w", err)
 	}
 	token := rand.Text()
-	server := &http.Server{Handler: live.Handler(ctx, session, token), ReadHeaderTimeout: requestTimeout}
+	server := &http.Server{Handler: live.Handler(ctx, session, token), ReadHeaderTimeout: requestTimeout, ConnContext: live.WithConn}
 	go func() { _ = server.Serve(listener) }() // it ends with this process
-	return h.runCommand(ctx, nodes, fmt.Sprintf("http://%v/%s", listener.Addr(), token), session.Disks())
+	targets := append(session.Addresses(), listener.Addr().String())
+	apiAddress := listener.Addr().String()
+	if h.isServedFromOutside() {
+		apiAddress = h.Loopback[len(nodes.Nodes)]
+	}
+	described, err := session.Variables(nodes)
+	if err != nil {
+		return err
+	}
+	env := clusterVariables(nodes, fmt.Sprintf("http://%s/%s", apiAddress, token), described)
+	return h.runCommand(ctx, nodes, targets, env, session)
+}
+
+// isServedFromOutside reports whether the tests run on the host, and the nodes in a sandbox.
+func (h *host) isServedFromOutside() bool { return h.Serves && h.caller.hasOwnNetwork() }
+
+// openLocalhost does nothing on the network of the host, whose ports belong to other programs.
+func (h *host) openLocalhost(ctx context.Context, session *live.Session, nodes api.Cluster) error {
+	if !h.caller.hasOwnNetwork() {
+		return nil
+	}
+	go h.follower.watch(ctx)
+	if h.Serves {
+		return nil
+	}
+	l := localhost{caller: h.caller, callers: h.callers, follower: &h.follower, nodes: nodes.Nodes}
+	return l.open(ctx, localPortsOf(session.Server(), nodes.Nodes))
 }
 
 func (h *host) newSession(ctx context.Context, catalog *live.Catalog, opened lab.Lab) (*live.Session, error) {
@@ -161,34 +198,62 @@ func (h *host) newSession(ctx context.Context, catalog *live.Catalog, opened lab
 	if err != nil {
 		return nil, err
 	}
-	return live.NewSession(live.Config{
+	h.callers = callers.New(h.caller.do)
+	config := live.Config{
 		Blueprint: b, Catalog: catalog, Settings: c.Settings, Dir: h.Dir, Logs: privatetmp.OnHost(h.Logs), Loopback: h.Loopback,
-		Redactor: h.parent.Redactor,
-	}), nil
+		Redactor: h.parent.Redactor, Callers: h.callers, IsOutside: h.isServedFromOutside(),
+		UpdatePorts: func() {
+			h.follower.update()
+			_ = portguard.Check(ctx) // it also updates the relays of the plain lab; a conflict ends the run
+		},
+	}
+	session := live.NewSession(config)
+	h.follower.isRunning = session.IsRunning
+	return session, nil
 }
 
-// runCommand waits until the parent has handed over the terminal.
-func (h *host) runCommand(ctx context.Context, nodes api.Cluster, url string, disks []string) error {
+// runCommand waits until the parent has handed over the terminal. The targets are the addresses to which the host's ports lead.
+func (h *host) runCommand(ctx context.Context, nodes api.Cluster, targets, env []string, session *live.Session) error {
 	mayStart := make(chan struct{})
 	signals := make(chan syscall.Signal, 1)
-	go h.obey(ctx, nodes, mayStart, signals)
+	go h.obey(ctx, session, targets, mayStart, signals)
 	h.report(report{Cluster: &nodes})
 	if !wait.For(ctx, mayStart) {
 		return nil
 	}
 	cmd := h.Command.build(h.streams)
-	cmd.Env = environment(cmd.Env, nodes, url, h.Dir)
-	if err := h.caller.start(cmd, h.Command.UID, h.Command.GID, disks); err != nil {
+	env = append(env, proxyExceptions(cmd.Env, nodes)...)
+	if h.Serves {
+		return h.serve(ctx, env)
+	}
+	cmd.Env = slices.Concat(cmd.Env, env)
+	cmd.Env = append(cmd.Env, clientVariables(cmd.Env, h.Dir)...)
+	if err := h.caller.start(cmd, h.Command.UID, h.Command.GID, session.Disks()); err != nil {
 		return fmt.Errorf("run the command: %w", err)
 	}
 	if status, hasEnded := awaitCommand(ctx, cmd, signals); hasEnded {
-		h.report(report{Status: &status})
+		h.report(report{Status: &status, IsUntested: status == 0 && session.CheckReached(ctx) != nil})
 	}
 	return nil
 }
 
+// serve writes the variables to the user's stdout. An event would have their secrets redacted.
+func (h *host) serve(ctx context.Context, env []string) error {
+	variables := map[string]string{}
+	for _, entry := range env {
+		name, value, _ := strings.Cut(entry, "=")
+		variables[name] = value
+	}
+	if err := json.NewEncoder(h.streams[syscall.Stdout]).Encode(api.Served{Env: variables}); err != nil {
+		return fmt.Errorf("print the variables: %w", err)
+	}
+	<-ctx.Done()
+	h.report(report{Status: new(0)})
+	return nil
+}
+
 // obey carries out the orders of the parent until that ends.
-func (h *host) obey(ctx context.Context, nodes api.Cluster, mayStart chan<- struct{}, signals chan<- syscall.Signal) {
+func (h *host) obey(ctx context.Context, session *live.Session, targets []string, mayStart chan<- struct{}, signals chan<- syscall.Signal) {
 	for {
 		o, argument, conn, err := h.control.receive()
 		switch {
@@ -198,8 +263,20 @@ func (h *host) obey(ctx context.Context, nodes api.Cluster, mayStart chan<- stru
 			close(mayStart)
 		case o == sendSignal:
 			signals <- syscall.Signal(argument)
-		case conn != nil:
-			go relay(ctx, h.caller, conn, nodes.Nodes[argument].Address)
+		case conn == nil:
+		case o == relayToNode:
+			go relayFromHost(ctx, h.caller, conn, targets[argument])
+		case o == followPort:
+			h.followHostPort(ctx, session, conn, argument)
 		}
 	}
+}
+
+// followHostPort refuses no connection before the first contact, because a refusal on the host leaves no trace in the sandbox.
+func (h *host) followHostPort(ctx context.Context, session *live.Session, file *os.File, node int) {
+	port, err := sharedPort(file)
+	if err != nil { // it then resets the connections that it should refuse
+		return
+	}
+	h.follower.add(followedPort{Port: port, node: node, mustAccept: func() bool { return !session.WasReached(ctx) }})
 }

@@ -23,9 +23,9 @@ type console struct {
 	copying sync.WaitGroup
 }
 
-func openConsole(user [3]*os.File) (*console, error) {
+func openConsole(user [3]*os.File, hasCommand bool) (*console, error) {
 	c := &console{user: user, streams: user, detach: func() {}}
-	if !isInForeground(user[unix.Stdin]) || !isInForeground(user[unix.Stdout]) {
+	if !hasCommand || !isInForeground(user[unix.Stdin]) || !isInForeground(user[unix.Stdout]) {
 		return c, nil
 	}
 	outer, inner, err := pty.Open()

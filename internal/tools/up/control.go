@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"syscall"
 
 	"golang.org/x/sys/unix"
 )
@@ -16,7 +17,8 @@ type order byte
 const (
 	startCommand order = iota + 1
 	sendSignal         // to the command
-	relayToNode        // the connection that comes with the message
+	relayToNode        // the connection that comes with the message; the number after the last node stands for the API
+	followPort         // the listener that comes with the message leads to a node
 )
 
 // control carries orders. Unlike the stdin of the child, it can carry connections.
@@ -43,14 +45,14 @@ func controlOf(end *os.File) (control, error) {
 
 func (c control) close() { _ = c.conn.Close() }
 
-// send passes on a copy of the connection, unless that is nil.
-func (c control) send(o order, argument int, conn *net.TCPConn) error {
+// send passes on a copy of the socket, unless that is nil.
+func (c control) send(o order, argument int, socket syscall.Conn) error {
 	message := []byte{byte(o), byte(argument)}
-	if conn == nil {
+	if socket == nil {
 		_, err := c.conn.Write(message)
 		return err
 	}
-	raw, err := conn.SyscallConn()
+	raw, err := socket.SyscallConn()
 	if err != nil {
 		return err
 	}
@@ -58,7 +60,7 @@ func (c control) send(o order, argument int, conn *net.TCPConn) error {
 	return errors.Join(controlErr, err)
 }
 
-// receive returns a file only with relayToNode, and only if this process may open one more.
+// receive returns a file only with relayToNode and followPort, and only if this process may open one more.
 func (c control) receive() (o order, argument int, conn *os.File, err error) {
 	const sizeOfDescriptor = 4
 	message := make([]byte, 2)

@@ -1,6 +1,7 @@
 package up
 
 import (
+	"slices"
 	"testing"
 
 	"go.uber.org/goleak"
@@ -18,7 +19,9 @@ func TestEnvironment(t *testing.T) {
 		{Role: "mail-worker", Host: "c"},
 	}}
 	user := []string{"PYTHONPATH=src", "HTTP_PROXY=proxy", "NO_PROXY=mine", "CHAOS_URL=outer"}
-	env := userenv.Environment(environment(user, nodes, "inner", "/dir"))
+	user = append(user, "DATABASE_URL=production")
+	ofCluster := clusterVariables(nodes, "inner", []string{"DATABASE_URL=described"})
+	env := userenv.Environment(slices.Concat(user, ofCluster, proxyExceptions(user, nodes), clientVariables(user, "/dir")))
 	for name, want := range map[string]string{
 		"CHAOS_URL":              "inner",
 		"CHAOS_ADDRESS":          "b:1",
@@ -27,8 +30,9 @@ func TestEnvironment(t *testing.T) {
 		"CHAOS_MAIL_WORKER_HOST": "c",
 		"CHAOS_MAIL_WORKER_PORT": "",
 		"PYTHONPATH":             "src:/dir/python",
-		"PYTEST_PLUGINS":         "chaosctl_pytest",
-		"no_proxy":               "mine,127.0.0.1,a,db,b,c,mail-worker",
+		"PYTEST_PLUGINS":         pluginLoader,
+		"DATABASE_URL":           "described",
+		"no_proxy":               "mine,127.0.0.1,localhost,a,db,b,c,mail-worker",
 	} {
 		if got := env.Get(name); got != want {
 			t.Errorf("%s=%q, want %q", name, got, want)

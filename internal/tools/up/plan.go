@@ -47,6 +47,9 @@ func NewPlan(r runner.Registry, c runner.Campaign, without []string) (*Plan, err
 // Service returns the system of the plan.
 func (p *Plan) Service() system.Kind { return p.catalog.Service }
 
+// SharesHost reports whether the command runs on the network of the host.
+func (p *Plan) SharesHost() bool { return p.catalog.Place.SharesHost }
+
 // Preflight returns why this host cannot run the nodes, and notes the faults that it cannot inject. Call it before Run.
 func (p *Plan) Preflight(ctx context.Context) error {
 	nodes := runner.Plan{Campaign: p.Campaign, Service: p.catalog.Service, Place: p.catalog.Place}

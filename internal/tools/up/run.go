@@ -14,7 +14,9 @@ import (
 	"chaosctl/internal/sys/child"
 	"chaosctl/internal/sys/image"
 	"chaosctl/internal/sys/subid"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/internal/tools/up/api"
+	"chaosctl/internal/tools/up/live"
 	"chaosctl/runner/event"
 )
 
@@ -29,7 +31,10 @@ type Options struct {
 	Dir        string
 	Streams    [3]*os.File // stdin, stdout and stderr
 	IsShell    bool
-	Logs       string // an existing folder that keeps the logs of the nodes, as an absolute path; may be empty
+	// Serves replaces the command: stdout gets an api.Served, and the cluster lasts until Done is closed.
+	Serves bool
+	Done   <-chan struct{} // may be nil
+	Logs   string          // an existing folder that keeps the logs of the nodes, as an absolute path; may be empty
 
 	Signals  <-chan os.Signal     // for the command; may be nil
 	Progress func(line string)    // about what the start of the nodes waits for
@@ -54,27 +59,32 @@ func (p *Plan) Run(ctx context.Context, o Options) (status int, err error) {
 	}
 	defer control.close()
 	defer childEnd.Close()
-	console, err := openConsole(o.Streams)
+	console, err := openConsole(o.Streams, !o.Serves)
 	if err != nil {
 		return 0, err
 	}
 	defer console.close()
 	t := task{
 		Campaign: p.Campaign, Refused: p.catalog.Refused, Dir: filepath.Join(root, randomName()), Logs: o.Logs,
-		Command: newCommand(o, console.isTerminal()),
+		Command: newCommand(o, console.isTerminal()), Serves: o.Serves,
 	}
 	if err := writeClients(t.Dir, o.Executable); err != nil {
 		return 0, fmt.Errorf("write the fixture for pytest: %w", err)
 	}
+	s := &supervisor{options: o, control: control, console: console, stop: make(chan struct{})}
 	if p.catalog.Place.Sandboxed {
-		ports, err := openHostPorts(ctx, p.Campaign.Nodes, control)
+		count := p.Campaign.Nodes
+		if o.Serves {
+			count++ // for the API
+		}
+		ports, err := openHostPorts(ctx, count, control)
 		if err != nil {
 			return 0, err
 		}
 		defer ports.close()
 		t.Loopback = ports.addresses()
+		s.nodePorts = ports[:p.Campaign.Nodes]
 	}
-	s := &supervisor{options: o, control: control, console: console, stop: make(chan struct{})}
 	running, err := child.Start(ctx, child.Options{
 		Executable: o.Executable, Program: program, Sandboxed: p.catalog.Place.Sandboxed, Marked: p.catalog.Place.SharesHost,
 		Stop: s.stop, Janitors: p.catalog.Janitors(), Secrets: p.Campaign.Secrets, Temporary: []string{root},
@@ -91,10 +101,11 @@ func randomName() string { return rand.Text()[:10] }
 
 // supervisor passes signals to the child process, and takes its events.
 type supervisor struct {
-	options Options
-	control control
-	console *console
-	stop    chan struct{}
+	options   Options
+	control   control
+	console   *console
+	stop      chan struct{}
+	nodePorts hostPorts
 
 	hasCommand bool
 	signal     syscall.Signal // the first one that should end the command
@@ -109,15 +120,20 @@ func (s *supervisor) follow(running *child.Child) (status int, err error) {
 	ended := make(chan error)
 	go func() { ended <- running.Events(func(e event.Event) { events <- e }) }()
 	signals := s.options.Signals
+	done := s.options.Done
 	for {
 		select {
 		case e := <-events:
 			s.err = errors.Join(s.err, s.handle(e))
 		case signal := <-signals:
 			s.forward(signal.(syscall.Signal))
+		case <-done:
+			s.deadline = time.After(0)
+			done = nil
 		case <-s.deadline:
 			close(s.stop)
 			signals = nil
+			done = nil
 		case err := <-ended:
 			return s.result(errors.Join(s.err, err))
 		}
@@ -135,11 +151,14 @@ func (s *supervisor) handle(e event.Event) error {
 	switch {
 	case r.Status != nil:
 		s.status = r.Status
+		if r.IsUntested {
+			return live.ErrNeverReached
+		}
 	case r.Cluster != nil && s.signal == 0:
 		s.options.Ready(*r.Cluster)
 		s.console.attach()
-		s.hasCommand = true
-		return s.control.send(startCommand, 0, nil)
+		s.hasCommand = !s.options.Serves
+		return errors.Join(s.nodePorts.share(s.control), s.control.send(startCommand, 0, nil))
 	case r.Problem != "":
 		s.options.Warn(r.Problem)
 	case r.Line != "" && !s.hasCommand:
@@ -184,6 +203,8 @@ func (s *supervisor) result(err error) (int, error) {
 		return *s.status, err
 	case s.signal != 0:
 		return signalStatus + int(s.signal), nil
+	case err == nil && wait.IsClosed(s.options.Done):
+		err = errors.New("stdin has ended before the nodes were ready: keep it open for as long as the cluster is needed")
 	case err == nil:
 		err = errors.New("the cluster has ended before the command")
 	}

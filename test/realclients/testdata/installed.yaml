@@ -1,6 +1,6 @@
 # Its steps fail unless the servers are as documented, and keep their data through a restart.
 roles:
-  app: {holds_data: false, depends_on: [db, queue, bus], command: python3 -m http.server 8080}
+  app: {holds_data: false, depends_on: [db, queue, bus], command: "python3 -m http.server --bind {{.Host}} {{.Port}}"}
   db:
     system: mysql
     settings: {max_connections: 77}
@@ -13,6 +13,6 @@ roles:
   bus:
     system: nats
     settings: {max_payload: 7777}
-    after_start: bash -c 'head -n 1 </dev/tcp/{{.Host}}/4222 | grep 7777.*jetstream'
+    after_start: bash -c 'head -n 1 </dev/tcp/{{.Host}}/{{.Port}} | grep 7777.*jetstream'
 operations: {get: GET /}
 defaults: {max_recovery: 1m}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/compose-spec/compose-go/v2/types"
@@ -18,6 +19,7 @@ func (l *loader) connect(p *Project, configs map[string]types.ServiceConfig, dec
 		l.addAliases(s, c)
 		joinNetworks(s, c, p.Name, declared)
 		s.Published = publishedPorts(c)
+		s.Mappings = mappings(c)
 		needs := types.DependsOnConfig{}
 		for _, link := range c.Links {
 			name, alias, hasAlias := strings.Cut(link, ":")
@@ -141,6 +143,17 @@ func (p *Project) HostNames(service string, replica int) []string {
 func publishedPorts(c types.ServiceConfig) []int {
 	c.Expose = nil
 	return ports(c)
+}
+
+// mappings takes the first port of a range on the host, as Docker does if that is free.
+func mappings(c types.ServiceConfig) (all []Mapping) {
+	for _, p := range c.Ports {
+		first, _, _ := strings.Cut(p.Published, "-")
+		if host, err := strconv.ParseUint(first, 10, 16); err == nil && host > 0 && p.Protocol != "sctp" {
+			all = append(all, Mapping{Host: int(host), Container: int(p.Target), IsUDP: p.Protocol == "udp"})
+		}
+	}
+	return all
 }
 
 func networks(c types.ServiceConfig) []string {

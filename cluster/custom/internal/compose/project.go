@@ -37,8 +37,16 @@ type Service struct {
 	StopGrace time.Duration           `json:"stop_grace,omitempty"`
 	Container container.Spec          `json:"container"` // its mounts are not planned yet
 
-	Networks  []string `json:"networks,omitempty"` // their names in Docker, such as shop_default
-	Published []int    `json:"-"`                  // the Ports that Docker would publish on the host
+	Networks  []string  `json:"networks,omitempty"` // their names in Docker, such as shop_default
+	Published []int     `json:"-"`                  // the Ports that Docker would publish on the host
+	Mappings  []Mapping `json:"mappings,omitempty"`
+}
+
+// Mapping is a port that Docker would publish at a fixed port of the host.
+type Mapping struct {
+	Host      int  `json:"host"`
+	Container int  `json:"container"`
+	IsUDP     bool `json:"udp,omitempty"`
 }
 
 // The conditions of depends_on.

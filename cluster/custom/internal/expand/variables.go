@@ -80,7 +80,8 @@ type Fields struct {
 	Offset int    // number of rows on earlier pages
 	Page   int    // from 1
 
-	client string
+	client     string
+	sharesHost bool
 }
 
 // Client is {{.Client}}. It is a method, so that a template outside a request gets an error and no empty string.
@@ -94,6 +95,15 @@ func (f Fields) Client() (string, error) {
 // WithClient returns the variables with the number of a client.
 func (v Variables) WithClient(number int) Variables {
 	v.client = strconv.Itoa(number)
+	return v
+}
+
+// SharesHost is cluster.NodeConfig.SharesHost, for the templates of installed servers.
+func (f Fields) SharesHost() bool { return f.sharesHost }
+
+// WithSharedHost sets SharesHost.
+func (v Variables) WithSharedHost(sharesHost bool) Variables {
+	v.sharesHost = sharesHost
 	return v
 }
 

@@ -13,6 +13,7 @@
     - [guarantees, "", "what the service [guarantees](#guarantees)"]
     - [placement, "`replicated`", "`sharded` if each node holds only [a part of the keys](shards.md)"]
     - [traffic, "", "how the nodes [talk to each other](#traffic)"]
+    - [up, "", "what [your own tests](#up) find under `chaosctl up`"]
     - [log, "", "your own [words for a crash](#log) in a node's log"]
     - [tmp, "private, until a rename fails", "`private` gives each cluster its own `/tmp`; `host` shares that of the host"]
     - [vars, "", "[settings and secrets](#vars) for templates; a string is the default"]
@@ -129,6 +130,12 @@
     - [exactly_once, "`false`", "the same as `delivery: exactly-once`"]
     - [unsynced, "`false`", "the opposite of `synced`"]
     - [manual_failover, "`true`", "the opposite of `failover`"]
+
+- title: up
+  path: up
+  intro: Campaigns ignore these keys. See [chaosctl up](up.md#the-command).
+  keys:
+    - [env, "", "variables for the command, such as `DATABASE_URL`; the values are templates"]
 
 - title: traffic
   path: traffic

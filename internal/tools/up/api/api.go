@@ -24,6 +24,11 @@ type Node struct {
 	Log      string `json:"log"`
 }
 
+// Served is the output of chaosctl up --serve.
+type Served struct {
+	Env map[string]string `json:"env"` // the variables that a command would get
+}
+
 // Started is the response to the start of some faults.
 type Started struct {
 	ID     string   `json:"id"`

@@ -24,14 +24,19 @@ func (c Client) Ready(ctx context.Context) (Cluster, error) {
 	return call[Cluster](ctx, c, http.MethodPost, "/ready", "")
 }
 
+// Finish is Ready at the end of a test.
+func (c Client) Finish(ctx context.Context) (Cluster, error) {
+	return call[Cluster](ctx, c, http.MethodPost, "/ready?finished=true", "")
+}
+
 // Reset replaces the cluster with a new one.
 func (c Client) Reset(ctx context.Context) (Cluster, error) {
 	return call[Cluster](ctx, c, http.MethodPost, "/reset", "")
 }
 
-// Start starts faults, which end with this process at the latest.
-func (c Client) Start(ctx context.Context, faults string) (Started, error) {
-	return call[Started](ctx, c, http.MethodPost, fmt.Sprint("/faults?pid=", os.Getpid()), faults)
+// Start starts faults, which end with this process at the latest. Shared ones are meant for any caller, and not for one test.
+func (c Client) Start(ctx context.Context, faults string, isShared bool) (Started, error) {
+	return call[Started](ctx, c, http.MethodPost, fmt.Sprintf("/faults?pid=%d&shared=%t", os.Getpid(), isShared), faults)
 }
 
 // Heal ends faults. It also returns the evidence that comes with an error.

@@ -11,6 +11,8 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/cluster/plainlab"
+	"chaosctl/internal/cluster/sandboxlab"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/injection"
 	"chaosctl/internal/runner/schedule"
@@ -19,8 +21,8 @@ import (
 
 // The roles of the user's command, and of the nodes of a system without roles.
 const (
-	CallerRole  = "command"
-	defaultRole = "server"
+	CallerRole  = sandboxlab.CallerRole
+	defaultRole = sandboxlab.DefaultRole
 )
 
 // Catalog has the faults that a cluster can get.
@@ -39,6 +41,9 @@ func NewCatalog(r runner.Registry, service system.Kind, place lab.Kind, nodes in
 	// The command may send any kind of traffic, whatever the nodes send each other.
 	ofCaller := []system.Capability{system.DelayableMessages, system.SeparateRequests, system.HTTPBetweenNodes, system.ResolvesNames}
 	service.Capabilities = slices.Concat(service.Capabilities, ofCaller)
+	if place.Name == plainlab.Name && !place.Can(lab.Connections) { // the command is a further role
+		place.Capabilities = append(slices.Clone(place.Capabilities), lab.Connections)
+	}
 	c := &Catalog{Service: service, Place: place, Refused: map[string]*fault.UnsupportedError{}, kinds: r.FaultsFor(service), roles: service.Roles}
 	if len(c.roles) == 0 {
 		c.roles = history.Roles{{Name: defaultRole, Count: nodes, Serves: true, HoldsData: true}}

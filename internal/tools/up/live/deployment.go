@@ -4,11 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
-	"net/netip"
 	"os"
 	"path/filepath"
-	"strconv"
 	"sync"
 	"time"
 
@@ -20,7 +17,6 @@ import (
 	"chaosctl/internal/sys/proxy"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/internal/tools/up/api"
-	"chaosctl/metrics/history"
 )
 
 const (
@@ -87,6 +83,9 @@ func (d *deployment) start(ctx context.Context) error {
 		}
 	}
 	d.proxy = d.harness.RunningProxy(ctx)
+	if d.proxy != nil && d.Callers != nil {
+		d.proxy.IdentifyCallers(d.Settings.Nodes, d.Callers.Identify)
+	}
 	d.spared = watchSparedData(d.harness)
 	ready, cancel := d.Settings.ReadyContext(ctx)
 	defer cancel()
@@ -174,40 +173,4 @@ func (d *deployment) awaitQuietLinks(ctx context.Context) {
 	for ok && host.HasPacketsInFlight(ctx, d.Settings.Nodes) {
 		ok = wait.Sleep(ctx, pollInterval)
 	}
-}
-
-func (d *deployment) describe(ctx context.Context) api.Cluster {
-	var c api.Cluster
-	for i, n := range d.harness.Cluster.Nodes() {
-		node := api.Node{Node: i, Role: d.Catalog.roles.Of(i).Name, Running: n.Running(), Log: filepath.Join(d.dir, history.NodeName(i)+".log")}
-		node.Host, node.Port = d.endpoint(i)
-		if node.Port != 0 {
-			node.Address = net.JoinHostPort(node.Host, strconv.Itoa(node.Port))
-			node.Loopback = node.Address
-		}
-		if node.Port != 0 && d.Loopback != nil {
-			node.Loopback = d.Loopback[i]
-		}
-		c.Nodes = append(c.Nodes, node)
-	}
-	if primary, err := d.askPrimary(ctx); err == nil {
-		c.Primary = &primary
-	}
-	return c
-}
-
-// endpoint returns where clients reach a node.
-func (d *deployment) endpoint(node int) (host string, port int) {
-	host = d.configs[node].Address()
-	if chosen, err := netip.ParseAddrPort(host); err == nil { // by the lab
-		return chosen.Addr().String(), int(chosen.Port())
-	}
-	switch service := d.Catalog.Service; {
-	case service.Port != nil:
-		port = service.Port(node)
-	case service.Binding != nil:
-		binding, _ := service.Binding(node) // an error concerns only the plain lab
-		port = binding.Port
-	}
-	return host, port
 }

@@ -5,21 +5,32 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"chaosctl/internal/sys/procs"
-	"chaosctl/internal/sys/wait"
 	"chaosctl/internal/tools/up/api"
 )
 
 // group is the faults that one request has started.
 type group struct {
+	starter
 	id         string
+	number     int // counts the requests
 	deployment *deployment
 	random     *rand.Rand
 	healNow    chan struct{}
 	runs       []*run
+
+	healing    sync.Once
+	isOrphaned atomic.Bool // its process has ended without a heal
+}
+
+// starter says for whom some faults are.
+type starter struct {
+	owner    int  // the pid of the test, or callers.Unknown
+	isShared bool // any caller may take them, or none
 }
 
 func (g *group) add(ctx context.Context, f timedFault) *run {
@@ -69,36 +80,32 @@ func (g *group) followOwner(owner procs.ID) {
 			return
 		}
 	}
+	g.isOrphaned.Store(true)
 	g.abort()
 }
 
-// heal ends the faults after their steps, or at the end of ctx. Call it once.
-func (g *group) heal(ctx context.Context, allowsNoEffect bool) (api.Evidence, error) {
-	close(g.healNow)
+// endIfOrphaned reports whether the process of the faults has ended, and then waits for their end. No other test should fail for them.
+func (g *group) endIfOrphaned() bool {
+	if !g.isOrphaned.Load() {
+		return false
+	}
+	g.await()
+	return true
+}
+
+// heal ends the faults after their steps, or at the end of ctx, and returns their effects on the test.
+func (g *group) heal(ctx context.Context) (effects []api.Effect, err error) {
+	g.healing.Do(func() { close(g.healNow) })
 	defer context.AfterFunc(ctx, g.abort)()
 	g.await()
-	evidence := api.Evidence{Effective: true, Faults: []api.Effect{}, Down: []int{}}
-	var errs []error
-	var reasons []string
 	for _, r := range g.runs {
-		effect, err := r.result()
-		errs = append(errs, err)
-		evidence.Faults = append(evidence.Faults, effect)
-		if !effect.Effective {
-			evidence.Effective = false
-			reasons = append(reasons, fmt.Sprintf("%s had no effect: %s", effect.Fault, effect.Reason))
+		effect, runErr := r.result()
+		if other := r.taker(g.owner); other != "" && effect.Effective && !g.isShared {
+			effect.Effective = false
+			effect.Reason = fmt.Sprintf("another test, %s, has taken it: run the tests of one cluster one after the other", other)
 		}
+		effects = append(effects, effect)
+		err = errors.Join(err, runErr)
 	}
-	if d := g.deployment; !wait.IsClosed(d.closing) {
-		evidence.Down = d.keeper.down()
-		errs = append(errs, d.keeper.takeCrashes())
-	}
-	err := errors.Join(errs...)
-	if err == nil && !evidence.Effective && !allowsNoEffect {
-		err = &api.Error{Code: api.NoEffect, Message: strings.Join(reasons, "; ")}
-	}
-	if err != nil {
-		return evidence, &api.Error{Code: codeOf(err), Message: err.Error(), Evidence: &evidence}
-	}
-	return evidence, nil
+	return effects, err
 }

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"strconv"
 	"strings"
@@ -26,7 +27,11 @@ func Handler(ctx context.Context, s *Session, token string) http.Handler {
 	mux := http.NewServeMux()
 	route := func(pattern string, serve func(*http.Request) (any, error)) {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
+			r = s.withClient(r)
 			result, err := serve(r)
+			if s.config.UpdatePorts != nil {
+				s.config.UpdatePorts()
+			}
 			if started, ok := result.(api.Started); ok && err == nil {
 				w.Header().Set("Location", "faults/"+started.ID)
 			}
@@ -34,10 +39,11 @@ func Handler(ctx context.Context, s *Session, token string) http.Handler {
 		})
 	}
 	route("GET /cluster", func(*http.Request) (any, error) { return s.describe(ctx) })
-	route("POST /ready", func(*http.Request) (any, error) { return s.awaitReady(ctx) })
+	route("POST /ready", func(r *http.Request) (any, error) { return serveReady(ctx, s, r) })
 	route("POST /reset", func(*http.Request) (any, error) { return s.Reset(ctx) })
 	route("POST /faults", func(r *http.Request) (any, error) { return serveStart(ctx, s, r) })
-	route("DELETE /faults/{id}", func(r *http.Request) (any, error) { return serveHeal(s, r) })
+	route("DELETE /faults", func(r *http.Request) (any, error) { return serveHeal(ctx, s, r) })
+	route("DELETE /faults/{id}", func(r *http.Request) (any, error) { return serveHeal(ctx, s, r) })
 	route("/", func(*http.Request) (any, error) { return nil, unknownRoute() })
 	routes := http.StripPrefix("/"+token, mux)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -54,7 +60,7 @@ func Handler(ctx context.Context, s *Session, token string) http.Handler {
 }
 
 func unknownRoute() error {
-	return &api.Error{Code: api.NotFound, Message: "the routes are GET /cluster, POST /faults, DELETE /faults/ID, POST /ready and POST /reset"}
+	return &api.Error{Code: api.NotFound, Message: "the routes are GET /cluster, POST /faults, DELETE /faults/ID, DELETE /faults, POST /ready and POST /reset"}
 }
 
 func badRequest(format string, args ...any) error {
@@ -71,8 +77,18 @@ func serveStart(ctx context.Context, s *Session, r *http.Request) (api.Started, 
 	if err != nil {
 		return api.Started{}, badRequest("pid must be the number of a process")
 	}
+	isShared, err := flag(r, "shared")
+	if err != nil {
+		return api.Started{}, err
+	}
 	owner, hasOwner := procs.Identify(pid)
-	g, err := s.start(ctx, text)
+	hasOwner = hasOwner && !s.config.IsOutside
+	by := starter{owner: clientOf(r), isShared: isShared}
+	if hasOwner && s.config.Callers != nil {
+		s.config.Callers.Remember(pid)
+		by.owner = pid
+	}
+	g, err := s.start(ctx, text, by)
 	if err != nil {
 		return api.Started{}, err
 	}
@@ -84,16 +100,62 @@ func serveStart(ctx context.Context, s *Session, r *http.Request) (api.Started, 
 	return g.describe(), nil
 }
 
-func serveHeal(s *Session, r *http.Request) (api.Evidence, error) {
-	allowsNoEffect, err := strconv.ParseBool(cmp.Or(r.URL.Query().Get("allow_no_effect"), "false"))
-	if err != nil {
-		return api.Evidence{}, badRequest("allow_no_effect must be true or false")
-	}
-	g, err := s.take(r.PathValue("id"))
+func serveHeal(ctx context.Context, s *Session, r *http.Request) (api.Evidence, error) {
+	allowsNoEffect, err := flag(r, "allow_no_effect")
 	if err != nil {
 		return api.Evidence{}, err
 	}
-	return g.heal(r.Context(), allowsNoEffect)
+	if id := r.PathValue("id"); id != "" {
+		return s.heal(r.Context(), id, allowsNoEffect)
+	}
+	return s.healAll(ctx, r.Context(), allowsNoEffect)
+}
+
+func serveReady(ctx context.Context, s *Session, r *http.Request) (api.Cluster, error) {
+	isFinished, err := flag(r, "finished")
+	switch {
+	case err != nil:
+		return api.Cluster{}, err
+	case isFinished:
+		return s.finishTest(ctx)
+	}
+	return s.awaitReady(ctx)
+}
+
+// flag reads a parameter of the query that is false by default.
+func flag(r *http.Request, name string) (bool, error) {
+	value, err := strconv.ParseBool(cmp.Or(r.URL.Query().Get(name), "false"))
+	if err != nil {
+		return false, badRequest("%s must be true or false", name)
+	}
+	return value, nil
+}
+
+type (
+	connKey   struct{}
+	clientKey struct{}
+)
+
+// WithConn is the ConnContext of a server for Handler, which then knows the processes of its clients.
+func WithConn(ctx context.Context, conn net.Conn) context.Context {
+	return context.WithValue(ctx, connKey{}, conn)
+}
+
+// withClient notes that the sender of a request is a test process, and adds its pid.
+func (s *Session) withClient(r *http.Request) *http.Request {
+	conn, isKnown := r.Context().Value(connKey{}).(*net.TCPConn)
+	if !isKnown || s.config.Callers == nil {
+		return r
+	}
+	pid := s.config.Callers.Identify(conn)
+	s.config.Callers.AddClient(pid)
+	return r.WithContext(context.WithValue(r.Context(), clientKey{}, pid))
+}
+
+// clientOf returns the pid of withClient, or callers.Unknown.
+func clientOf(r *http.Request) int {
+	pid, _ := r.Context().Value(clientKey{}).(int)
+	return pid
 }
 
 func respond(w http.ResponseWriter, redactor *secret.Redactor, result any, err error) {
@@ -120,6 +182,8 @@ func codeOf(err error) api.Code {
 		return api.Unhealed
 	case isOwn:
 		return own.Code
+	case errors.Is(err, ErrNeverReached):
+		return api.NoEffect
 	case is[*fault.ParameterError](err):
 		return api.BadRequest
 	case is[*fault.UnsupportedError](err):

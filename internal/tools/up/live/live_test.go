@@ -242,3 +242,39 @@ func TestResetFollowsFailedStarts(t *testing.T) {
 		}
 	})
 }
+
+func TestOneRouteHealsAll(t *testing.T) {
+	inWorld(t, func(w world) {
+		killed := w.start("kill(node=0)")
+		w.start("pause(node=1)")
+		w.start("partition(nodes=2)")
+		if healed := w.call("DELETE", "/token/faults", "", ""); len(healed.Faults) != 3 || len(healed.Down) > 0 {
+			w.Errorf("got %+v", healed)
+		}
+		w.wantServing(0, 1, 2)
+		if !w.reaches(0, 2) {
+			w.Error("the partition is still active")
+		}
+		if !w.heal(killed).Faults[0].Effective {
+			w.Error("the evidence of the kill is gone")
+		}
+		w.call("DELETE", "/token/faults", "", "")
+
+		w.start("after 1m kill(node=0)")
+		w.call("DELETE", "/token/faults", "", api.NoEffect)
+	})
+}
+
+func TestFaultWaitsForTheBootOfItsNode(t *testing.T) {
+	inWorld(t, func(w world) {
+		const bootTime = time.Second
+		w.lab.OnStart = func(context.Context, *fakelab.Node) error {
+			time.Sleep(bootTime)
+			return nil
+		}
+		w.start("kill(node=0,down=1s)")
+		time.Sleep(time.Second + time.Millisecond)
+		w.heal(w.start("rolling_restart(nodes=0)")) // without the wait, its node would be down
+		w.wantServing(0, 1, 2)
+	})
+}

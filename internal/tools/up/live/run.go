@@ -32,6 +32,7 @@ type run struct {
 	healNow <-chan struct{} // closed by the heal
 	abort   func()          // ends its steps
 	ended   chan struct{}
+	senders []int // the processes of the command that have sent data during the fault; set before ended is closed
 
 	mu     sync.Mutex // guards the fields below
 	active fault.Injection
@@ -57,7 +58,9 @@ func launch(ctx context.Context, d *deployment, f timedFault, random *rand.Rand,
 		defer r.begin()
 		defer close(r.ended)
 		defer cancel()
+		earlier := d.messagesByCaller()
 		window, err := r.hold(steps)
+		r.senders = d.sendersSince(earlier)
 		restartErr := d.keeper.afterHeal(ctx, window, func() { d.claims.release(&r.Fault) })
 		d.spared.judge(&window)
 		r.finish(window, err, restartErr)

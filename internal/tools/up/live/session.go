@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"sync"
+	"sync/atomic"
 
 	"chaosctl/cluster"
 	"chaosctl/faults/fault"
@@ -16,6 +17,7 @@ import (
 	"chaosctl/internal/runner/injection"
 	"chaosctl/internal/sys/each"
 	"chaosctl/internal/tools/up/api"
+	"chaosctl/internal/tools/up/callers"
 )
 
 // maxGroups bounds the faults that were started and not healed.
@@ -30,17 +32,25 @@ type Config struct {
 	Logs      string   // keeps the logs of the nodes; may be empty
 	Loopback  []string // by node; nil if the nodes are on the network of the host
 	Redactor  *secret.Redactor
+
+	Callers     *callers.Registry // may be nil
+	IsOutside   bool              // the tests run outside the sandbox: they use Loopback, and their pids mean nothing here
+	UpdatePorts func()            // precedes each response, so that the test finds the ports of the nodes as they are; may be nil
 }
 
 // Session runs one cluster after the other at the same addresses. It is safe for concurrent use.
 type Session struct {
-	config Config
+	config     Config
+	wasReached atomic.Bool
+	newest     atomic.Pointer[deployment] // also during a reset
 
 	mu       sync.Mutex  // held during a reset; guards the fields below, and the refusals of the catalog
 	current  *deployment // nil after a failed start
 	clusters int
 	started  int
 	groups   map[string]*group // by their ids
+	healed   map[string]*group // by the last healAll, whose evidence a test may still ask for
+	hadFault bool              // since the end of the last test
 }
 
 // NewSession returns a session whose first Reset starts the nodes.
@@ -56,6 +66,7 @@ func (s *Session) Reset(ctx context.Context) (api.Cluster, error) {
 	}
 	s.clusters++
 	s.current, err = deploy(ctx, s.config, filepath.Join(s.config.Dir, fmt.Sprint("cluster-", s.clusters)))
+	s.newest.Store(s.current)
 	if err := errors.Join(err, unreported); err != nil {
 		return api.Cluster{}, err
 	}
@@ -67,6 +78,16 @@ func (s *Session) Close(ctx context.Context) (unreported, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.closeCurrent(ctx)
+}
+
+// CheckReached follows the command. It returns ErrNeverReached if no response has done so, also for faults that were not healed.
+func (s *Session) CheckReached(ctx context.Context) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, g := range s.groups {
+		s.hadFault = s.hadFault || !g.isShared
+	}
+	return s.checkReached(ctx)
 }
 
 func (s *Session) closeCurrent(ctx context.Context) (unreported, err error) {
@@ -85,6 +106,15 @@ func (s *Session) Disks() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return each.Map(s.current.configs, func(n cluster.NodeConfig) string { return n.Dir })
+}
+
+// Server returns the adapter of the nodes.
+func (s *Session) Server() cluster.Server { return s.config.Blueprint.Server }
+
+// IsRunning reports whether a node has a process. It does not wait for a reset.
+func (s *Session) IsRunning(node int) bool {
+	d := s.newest.Load()
+	return d != nil && d.harness.Cluster.Nodes()[node].Running()
 }
 
 func noCluster() error {
@@ -125,11 +155,12 @@ func (s *Session) awaitReady(ctx context.Context) (api.Cluster, error) {
 }
 
 // start starts all faults of a text in their order, or none.
-func (s *Session) start(ctx context.Context, text string) (*group, error) {
+func (s *Session) start(ctx context.Context, text string, by starter) (*group, error) {
 	g, faults, err := s.prepare(ctx, text)
 	if err != nil {
 		return nil, err
 	}
+	g.starter = by
 	for _, f := range faults {
 		r, err := s.launch(ctx, g, f)
 		if err == nil {
@@ -173,7 +204,7 @@ func (s *Session) prepare(ctx context.Context, text string) (*group, []timedFaul
 	}
 	s.started++
 	random := rand.New(rand.NewPCG(uint64(s.config.Settings.Seed), uint64(s.started)))
-	return &group{id: strconv.Itoa(s.started), deployment: s.current, random: random, healNow: make(chan struct{})}, faults, nil
+	return &group{id: strconv.Itoa(s.started), number: s.started, deployment: s.current, random: random, healNow: make(chan struct{})}, faults, nil
 }
 
 func (s *Session) launch(ctx context.Context, g *group, f timedFault) (*run, error) {
@@ -183,16 +214,4 @@ func (s *Session) launch(ctx context.Context, g *group, f timedFault) (*run, err
 		return nil, &fault.NoTargetError{Fault: f.Spec.Name, Reason: "the cluster was reset meanwhile"}
 	}
 	return g.add(ctx, f), nil
-}
-
-// take returns some started faults, once.
-func (s *Session) take(id string) (*group, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	g := s.groups[id]
-	if g == nil {
-		return nil, &api.Error{Code: api.NotFound, Message: fmt.Sprintf("no fault has the id %q, or it is healed already", id)}
-	}
-	delete(s.groups, id)
-	return g, nil
 }

@@ -1,18 +1,88 @@
-"""The fixture `chaos`. `chaosctl up` names this module in PYTEST_PLUGINS."""
+"""The fixture `chaos`. With the setting `chaos_system`, pytest starts the cluster itself, unless it runs under `chaosctl up`."""
 
 from __future__ import annotations
 
+import os
+import shlex
+import sys
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
-from chaosctl_up import Chaos
+from chaosctl_cluster import Cluster
+from chaosctl_up import Chaos, ChaosError
 
 __tracebackhide__ = True
+
+# pytest sets this variable if it has started the cluster in CHAOS_URL. The workers of xdist inherit both.
+STARTED_BY_PYTEST = "CHAOS_STARTED_BY_PYTEST"
+# This worker uses the cluster of the controller, which runs no test but needs the variables for conftest.py.
+FIRST_WORKER = "gw0"
 
 
 @pytest.fixture
 def chaos() -> Iterator[Chaos]:
-    """The cluster of `chaosctl up`. The end of the test heals its faults, and waits until the nodes are ready."""
+    """The cluster of chaosctl. The end of the test heals its faults, and waits until the nodes are ready."""
     client = Chaos()
     yield client
     client.close()
+
+
+def pytest_addoption(parser: pytest.Parser) -> None:
+    system = "the description, Compose file or built-in system of the cluster that pytest starts"
+    parser.getgroup("chaosctl").addoption("--chaos-system", metavar="SYSTEM", help=system)
+    parser.addini("chaos_system", system)
+    parser.addini("chaos_flags", "further flags of chaosctl up, such as --set sync=no")
+    parser.addini("chaos_program", "the path of chaosctl", default="chaosctl")
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
+    """Start the cluster before conftest.py and the settings of Django, which may read the variables when they are imported."""
+    options = early_config.known_args_namespace
+    system = options.chaos_system or early_config.getini("chaos_system")
+    if not system or options.help or options.version or not _needs_own_cluster():
+        return
+    settings_folder = early_config.inipath.parent if early_config.inipath else early_config.rootpath
+    folder = early_config.invocation_params.dir if options.chaos_system else settings_folder
+    arguments = ["--system", system, *shlex.split(early_config.getini("chaos_flags"))]
+    try:
+        cluster = Cluster(_find_program(early_config.getini("chaos_program"), settings_folder), arguments, folder)
+    except ChaosError as error:
+        raise pytest.UsageError(f"chaos_system: {error}") from None
+    variables = pytest.MonkeyPatch()
+    for name, value in {**cluster.env, STARTED_BY_PYTEST: "1"}.items():
+        variables.setenv(name, value)
+    early_config.pluginmanager.register(_Header(cluster.new_messages()))
+    early_config.add_cleanup(variables.undo)
+    early_config.add_cleanup(lambda: _stop(cluster))
+
+
+def _needs_own_cluster() -> bool:
+    if "CHAOS_URL" not in os.environ:
+        return True
+    is_later_worker = os.environ.get("PYTEST_XDIST_WORKER", FIRST_WORKER) != FIRST_WORKER
+    return is_later_worker and STARTED_BY_PYTEST in os.environ
+
+
+def _find_program(setting: str, folder: Path) -> str:
+    return str(folder / Path(setting).expanduser()) if "/" in setting else setting
+
+
+def _stop(cluster: Cluster) -> None:
+    messages = cluster.close()
+    if messages:
+        print(messages, file=sys.stderr)
+
+
+class _Header:
+    """Shows the messages of the start, such as the warning that localhost is the real host."""
+
+    def __init__(self, messages: str) -> None:
+        self._messages = messages
+
+    @pytest.hookimpl(trylast=True)
+    def pytest_sessionstart(self, session: pytest.Session) -> None:
+        terminal = session.config.pluginmanager.get_plugin("terminalreporter")
+        if terminal and not hasattr(session.config, "workerinput"):
+            terminal.write_line(self._messages)

@@ -78,13 +78,13 @@ class Chaos:
 
     def __init__(self) -> None:
         if "CHAOS_URL" not in os.environ:
-            raise ChaosError("no cluster runs: start this program with: chaosctl up --system FILE -- COMMAND")
+            raise ChaosError("no cluster runs: set chaos_system for pytest, or start this program with: chaosctl up --system FILE -- COMMAND")
         self._url = urllib.parse.urlsplit(os.environ["CHAOS_URL"])
         self._faults: list[Fault] = []
 
-    def fault(self, text: str, *, allow_no_effect: bool = False) -> Fault:
-        """Start a fault in the syntax of --fault."""
-        started = self.call("POST", f"/faults?pid={os.getpid()}", text)
+    def fault(self, text: str, *, allow_no_effect: bool = False, shared: bool = False) -> Fault:
+        """Start a fault in the syntax of --fault. Other test processes may take a shared one."""
+        started = self.call("POST", f"/faults?pid={os.getpid()}&shared={bool(shared)}", text)
         fault = Fault(self, f"/faults/{started['id']}?allow_no_effect={bool(allow_no_effect)}")
         self._faults.append(fault)
         return fault
@@ -126,7 +126,7 @@ class Chaos:
             if fault.unreported:
                 errors.append(fault.unreported)
         try:
-            self.ready()
+            self.call("POST", "/ready?finished=true")
         except ChaosError as error:
             errors.append(error)
         if errors:

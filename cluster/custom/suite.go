@@ -1,0 +1,73 @@
+package custom
+
+import (
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"chaosctl/cluster"
+	"chaosctl/cluster/custom/internal/expand"
+	"chaosctl/internal/cluster/suite"
+)
+
+// upSection adjusts what the command of chaosctl up finds.
+type upSection struct {
+	Env map[string]string `yaml:"env"`
+}
+
+func checkUp(s *service, m *mistakes) {
+	for name, text := range s.topology.up.Env {
+		key := "up.env." + name
+		switch {
+		case !regexp.MustCompile(`^[^=\s\x00]+$`).MatchString(name):
+			m.add(key, "it must be the name of a variable, such as DATABASE_URL")
+		case name == "CHAOS_URL":
+			m.add(key, "chaosctl up sets this variable itself: remove it")
+		}
+		m.checkText(key, text, exampleVariables(s))
+	}
+}
+
+// suiteProvider implements suite.Provider.
+type suiteProvider struct{ *session }
+
+var _ suite.Provider = (*adapter)(nil)
+
+// SuitePorts implements suite.Provider.
+func (p suiteProvider) SuitePorts(nodes int) (ports []suite.Port) {
+	t := p.topology
+	for node := range nodes {
+		section, _ := t.node(node)
+		own := slices.Collect(maps.Values(section.Ports))
+		if t.compose != nil {
+			service := t.compose.project.Service(t.roles.Of(node).Name)
+			own = append(own, service.Ports...)
+			for _, m := range service.Mappings {
+				ports = append(ports, suite.Port{Local: m.Host, Node: node, Target: m.Container, IsUDP: m.IsUDP, IsPublished: true})
+			}
+		}
+		for _, port := range own {
+			ports = append(ports, suite.Port{Local: port, Node: node, Target: port})
+		}
+	}
+	return ports
+}
+
+// SuiteVariables implements suite.Provider.
+func (p suiteProvider) SuiteVariables(primary cluster.NodeConfig) (env []string, err error) {
+	texts := p.topology.up.Env
+	v := p.variables(primary)
+	for _, name := range slices.Sorted(maps.Keys(texts)) {
+		value, err := expand.Text(texts[name], v)
+		if err != nil {
+			return nil, fmt.Errorf("up.env.%s: %w", name, err)
+		}
+		if strings.Contains(value, "\x00") {
+			return nil, fmt.Errorf("up.env.%s: the value has a zero byte, which no variable can hold", name)
+		}
+		env = append(env, name+"="+value)
+	}
+	return env, nil
+}

@@ -1,0 +1,55 @@
+"""Starts a cluster for tests that do not run under `chaosctl up`. It needs only the standard library."""
+
+from __future__ import annotations
+
+import json
+import os
+import subprocess
+import tempfile
+from collections.abc import Sequence
+from pathlib import Path
+
+from chaosctl_up import ChaosError
+
+
+class Cluster:
+    """A running `chaosctl up --serve`. It ends with this process, also after SIGKILL."""
+
+    def __init__(self, program: str, arguments: Sequence[str], folder: Path) -> None:
+        self._messages = tempfile.TemporaryFile()  # noqa: SIM115
+        self._read = 0
+        try:
+            # In a session of its own, the cluster outlasts Ctrl-C until the tests have cleaned up.
+            self._process = subprocess.Popen(
+                [program, "up", "--serve", *arguments],
+                cwd=folder,
+                stdin=subprocess.PIPE,
+                stdout=subprocess.PIPE,
+                stderr=self._messages,
+                start_new_session=True,
+            )
+        except OSError as error:
+            self._messages.close()
+            raise ChaosError(f"cannot run {program}: {error.strerror}: install chaosctl, or give its path in chaos_program") from None
+        line = self._process.stdout.readline() if self._process.stdout else b""
+        if not line.startswith(b'{"env":'):
+            raise ChaosError("the cluster has not started:\n" + self.close(), "not_ready")
+        self.env: dict[str, str] = json.loads(line)["env"]
+
+    def new_messages(self) -> str:
+        """Return what chaosctl has written to stderr since the last call."""
+        descriptor = self._messages.fileno()
+        text = os.pread(descriptor, os.fstat(descriptor).st_size, self._read)
+        self._read += len(text)
+        return text.decode(errors="replace").strip()
+
+    def close(self) -> str:
+        """End the cluster, and return its last messages, such as a crash that no test has seen."""
+        for pipe in (self._process.stdin, self._process.stdout):
+            if pipe:
+                pipe.close()
+        self._process.terminate()  # a forked child of the tests may still have the pipe
+        self._process.wait()
+        messages = self.new_messages()
+        self._messages.close()
+        return messages
