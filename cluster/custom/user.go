@@ -72,7 +72,7 @@ func (l *launcher) setUser(cmd *exec.Cmd, v expand.Variables) error {
 // user of chaosctl there.
 func (l *launcher) leaveRoot(cmd *exec.Cmd, v expand.Variables) error {
 	node, path := l.topology.node(v.Node)
-	if !v.SharesHost() || node.system != postgresSystem || os.Geteuid() != 0 || cmd.Err != nil {
+	if !v.SharesHost() || node.system != postgresSystem || os.Geteuid() != 0 {
 		return nil
 	}
 	_, ids, err := findUser(node.User)

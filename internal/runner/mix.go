@@ -27,6 +27,11 @@ func CheckSuitable(s schedule.Schedule, service system.Kind, place lab.Kind) err
 		for _, need := range f.Spec.Needs.Lab {
 			switch {
 			case place.Can(need):
+			case place.SharesHost && need == lab.Connections:
+				return &fault.UnsupportedError{
+					Fault: f.Spec.Name, Reason: fmt.Sprintf("the %s lab intercepts only the connections between different roles", place.Name),
+					Remedy: "it needs a sandbox: see chaosctl doctor",
+				}
 			case place.SharesHost: // the host is the obstacle, and no mistake of the user
 				return &fault.UnsupportedError{
 					Fault: f.Spec.Name, Reason: fmt.Sprintf("the %s lab cannot %s", place.Name, need), Remedy: "it needs a sandbox: see chaosctl doctor",

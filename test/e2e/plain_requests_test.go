@@ -2,6 +2,7 @@ package e2e_test
 
 import (
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 
@@ -54,13 +55,26 @@ func TestPlainSearchFindsABlindRetry(t *testing.T) {
 	r.wantOutput(t, "charged_once", "shop → provider: POST /charges/*")
 }
 
-func TestPlainLabNoticesABypass(t *testing.T) {
+func TestPlainSearchNoticesABypass(t *testing.T) {
 	t.Parallel()
 	w := newPlainCheckout(t, "$(cat {{.Folder}}/real)")
-	r := w.runCommand(t, w.confinedUser(t, "run", "--system", "checkout.yaml", "--cycles", "1", "--fault", `drop_acks(node=provider,request="POST*",wait=2s)`))
-	r.wantStatus(t, 3)
-	windows := r.records(t)[0].FaultWindows
-	if !strings.Contains(windows[0].Reason, "from shop/node0 to provider/node1 bypass the listeners") {
-		t.Errorf("the miss has the reason %q", windows[0].Reason)
+	r := w.runCommand(t, w.confinedUser(t, "run", "--system", "checkout.yaml", "--cycles", "1"))
+	isBypass := func(gap string) bool { return strings.Contains(gap, "to provider") && strings.Contains(gap, "bypass") }
+	if gaps := r.records(t)[0].Profile.Gaps; !slices.ContainsFunc(gaps, isBypass) {
+		t.Errorf("the profile has the gaps %q", gaps)
 	}
+}
+
+func TestUpNoticesABypass(t *testing.T) {
+	t.Parallel()
+	w := withOwnTests(t, newWorkspaceOnAnyHost(t, currentUser()))
+	w.writeText(t, "redis.yaml", `roles:
+  db: {system: redis, ready_timeout: 2m, setup: "sh -c 'echo {{.Address}} >{{.Folder}}/real'"}`)
+	const script = `import chaosctl_up, redis
+with chaosctl_up.Chaos().fault('drop_acks(request="PING")'):
+    db = redis.from_url("redis://" + open("real").read().strip())
+    db.ping()`
+	r := w.runCommand(t, w.confinedUser(t, upRedis("--", "python3", "-c", script)...))
+	r.wantStatus(t, 1)
+	wantPrinted(t, r, "connections from command/node1 to db/node0 bypass its listener")
 }

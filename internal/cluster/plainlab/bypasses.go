@@ -5,16 +5,35 @@ import (
 	"net/netip"
 	"slices"
 
+	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/sys/proxy"
 )
 
-// Bypasses implements proxy.Bypassed.
+// Bypasses implements proxy.Bypassed. The search for open connections can miss short ones. So it also names each role that exists for other
+// roles, but has got no connection through its relays.
 func (n *network) Bypasses() []lab.Link {
 	n.findBypasses()
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return slices.Clone(n.bypasses)
+	all := slices.Clone(n.bypasses)
+	if len(n.configs) == 0 {
+		return all
+	}
+	roles := n.configs[0].Roles
+	for _, role := range roles {
+		members := roles.Members(role.Name)
+		isExplained := func(node int) bool {
+			isBypassed := slices.ContainsFunc(all, func(l lab.Link) bool { return l.To == node })
+			return roles.Of(node).CanReplace(role) && (n.isRelayed[node] || isBypassed)
+		}
+		isCalled := !role.Serves && !n.machine.endpoints[members[0]].HasNoPort
+		if isCalled && !slices.ContainsFunc(n.configs, func(c cluster.NodeConfig) bool { return isExplained(c.Index) }) {
+			all = append(all, lab.Link{From: proxy.UnknownSender, To: members[0]})
+		}
+	}
+	return all
 }
 
 // findBypasses looks for open connections that lead to the real address of a node, although their senders are intercepted. A sender may

@@ -36,6 +36,7 @@ type network struct {
 	handlers  map[int][]*handler // by sender, oldest first
 	hasCaller bool               // its number follows those of the nodes
 	isReached bool               // by the caller
+	isRelayed map[int]bool       // by node: a connection has arrived at its relay
 	bypasses  []lab.Link
 	inspected map[procs.Connection]bool // at the last search for bypasses
 }
@@ -58,6 +59,7 @@ func (n *network) adopt(configs []cluster.NodeConfig) []cluster.NodeConfig {
 		n.configs[i].Relays = make([]string, len(configs))
 	}
 	n.bypasses = nil
+	n.isRelayed = map[int]bool{}
 	return n.configs
 }
 
@@ -93,6 +95,7 @@ func (n *network) serve(conn *net.TCPConn, to int, target netip.AddrPort) {
 	from := n.senderOf(conn)
 	n.mu.Lock()
 	handlers := n.handlers[from]
+	n.isRelayed[to] = true
 	n.mu.Unlock()
 	if from == n.caller() {
 		n.noteContact()
@@ -145,7 +148,7 @@ func connectedPair(ctx context.Context) (near, far *net.TCPConn, err error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	defer listener.Close()
+	defer listener.Close() //nolint:errcheck // the connections outlast it
 	near, err = new(net.Dialer).DialTCP(ctx, "tcp4", netip.AddrPort{}, listener.Addr().(*net.TCPAddr).AddrPort())
 	if err != nil {
 		return nil, nil, err

@@ -16,17 +16,22 @@ func (w *witness) noteBypasses(window *history.FaultWindow) {
 	if !canBeBypassed || !slices.Contains(w.fault.Spec.Needs.Lab, lab.Connections) {
 		return
 	}
-	var direct []string
+	label := func(node int) string { return w.nodes[node].member.Config().Label() }
+	var notes []string
 	for _, l := range network.Bypasses() {
 		isRelevant := len(window.Nodes) == 0 || slices.Contains(window.Nodes, l.From) || slices.Contains(window.Nodes, l.To)
-		if isRelevant && l.From < len(w.nodes) {
-			direct = append(direct, fmt.Sprintf("%s to %s", w.nodes[l.From].member.Config().Label(), w.nodes[l.To].member.Config().Label()))
+		switch {
+		case !isRelevant || l.From >= len(w.nodes):
+		case l.From != proxy.UnknownSender:
+			notes = append(notes, fmt.Sprintf("connections from %s to %s bypass its listener", label(l.From), label(l.To)))
+		case !window.Effective:
+			notes = append(notes, fmt.Sprintf("no connection to %s has passed its listener, so its callers may bypass it", label(l.To)))
 		}
 	}
-	if direct == nil {
+	if notes == nil {
 		return
 	}
-	note := "connections from " + strings.Join(direct, " and from ") + " bypass the listeners of the plain lab, so only a sandbox can hit them"
+	note := "in the plain lab, " + strings.Join(notes, ", and ") + ": only a sandbox can hit such connections"
 	if window.Effective {
 		window.Limit = strings.TrimPrefix(window.Limit+"; "+note, "; ")
 	} else {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/cluster/lab"
 	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/sys/protocol"
 	"chaosctl/internal/sys/proxy"
@@ -59,12 +60,7 @@ func (p *Profiler) addRequests(to *profile.Profile) {
 			}
 		}
 	}
-	for _, l := range p.proxy.Bypasses() {
-		if from, to := roles.Of(l.From), roles.Of(l.To); !from.CanReplace(to) {
-			link := profile.Request{From: from.Name, To: to.Name}.Link()
-			gaps = append(gaps, fmt.Sprintf("on %s, connections bypass the listener of the plain lab, so only a sandbox can hit their requests", link))
-		}
-	}
+	gaps = append(gaps, describeBypasses(p.proxy.Bypasses(), roles)...)
 	slices.Sort(gaps)
 	to.Gaps = append(to.Gaps, slices.Compact(gaps)...)
 	for r, count := range counts {
@@ -79,6 +75,20 @@ func (p *Profiler) addRequests(to *profile.Profile) {
 		to.Requests = to.Requests[:profile.MaxRequests]
 		to.Gaps = append(to.Gaps, fmt.Sprintf("no complete profile: it has only the %d most frequent requests", profile.MaxRequests))
 	}
+}
+
+// describeBypasses leaves out the links between replicas, at whose requests the search does not aim.
+func describeBypasses(links []lab.Link, roles history.Roles) (gaps []string) {
+	const remedy = ": only a sandbox can hit their requests"
+	for _, l := range links {
+		to := roles.Of(l.To)
+		if l.From == proxy.UnknownSender {
+			gaps = append(gaps, fmt.Sprintf("no connection to %s has passed its listener, so its callers may bypass it", to.Name)+remedy)
+		} else if from := roles.Of(l.From); !from.CanReplace(to) {
+			gaps = append(gaps, fmt.Sprintf("connections from %s to %s bypass its listener", from.Name, to.Name)+remedy)
+		}
+	}
+	return gaps
 }
 
 // linksOf returns the links that have carried some requests. Their ports are unknown.

@@ -7,9 +7,12 @@ import (
 	"chaosctl/cluster/lab"
 )
 
+// UnknownSender begins a link to a node that has got no connection through the proxy, although it exists to be called.
+const UnknownSender = -1
+
 // Bypassed is a lab.Network that intercepts only the connections to the addresses that it gives out.
 type Bypassed interface {
-	// Bypasses returns the links on which it has seen other connections, since the start of the cluster.
+	// Bypasses returns the links on which it has seen other connections since the start of the cluster, and those of UnknownSender.
 	Bypasses() []lab.Link
 }
 

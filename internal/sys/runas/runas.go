@@ -2,6 +2,7 @@
 package runas
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -31,6 +32,9 @@ func User(ids *syscall.Credential, f Folders) (*syscall.SysProcAttr, error) {
 // WithoutNamespace lets a command of root run as a user, on a host that forbids namespaces. Below a closed folder, it keeps root's access to
 // files. That needs setpriv, because Go changes to the folder of a command before the command has that access.
 func WithoutNamespace(cmd *exec.Cmd, ids *syscall.Credential, f Folders) error {
+	if len(cmd.Args) == 0 {
+		return errors.New("the command is blank")
+	}
 	if err := filetree.GiveAway(f.Data, ids); err != nil {
 		return fmt.Errorf("this process cannot give files to another user (%w)", err)
 	}

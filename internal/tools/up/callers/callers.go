@@ -1,24 +1,18 @@
 // Package callers tells the test processes of a suite apart, which may run at the same time.
 //
 // Two workers of pytest -n 2 share one cluster. The first one starts a fault on the next INCR, and the second one sends an INCR before it.
-// The first test would pass without its fault. So each connection is traced to the process that has it open. That process is of another
-// test if it does not descend from the owner of the fault, and has itself called the API, or is a worker beside the owner. An application
-// that a script has started beside the tests is neither, so it may take their faults.
+// The first test would pass without its fault. So each connection is traced to the process that has it open, and otherTest compares the
+// ancestors of that process with those of the fault's owner.
 package callers
 
 import (
-	"fmt"
 	"net"
 	"net/netip"
 	"os"
-	"slices"
-	"strconv"
-	"strings"
 	"sync"
 
 	"chaosctl/internal/sys/procs"
 	"chaosctl/internal/sys/redirect"
-	"chaosctl/internal/sys/userenv"
 )
 
 // Unknown stands for a process that has closed its connection already, or is outside the sandbox.
@@ -33,13 +27,6 @@ type Registry struct {
 	lineages  map[int][]process      // by pid: the process and its ancestors, as they were at its first connection
 	clients   map[procs.ID]bool      // of the API
 	forwarded map[netip.AddrPort]int // the connections that chaosctl has opened for a process, by their local addresses
-}
-
-type process struct {
-	procs.ID
-	parent   int
-	args     []string
-	isWorker bool // of a test runner whose workers differ in their arguments
 }
 
 // New returns a registry for a suite whose network a function enters.
@@ -99,28 +86,10 @@ func (r *Registry) Remember(pid int) {
 	if !lives || len(known) > 0 && known[0].ID == id {
 		return
 	}
-	var lineage []process
-	for _, ancestor := range procs.Lineage(pid) {
-		lineage = append(lineage, inspect(ancestor))
-	}
+	lineage := lineageOf(pid)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.lineages[pid] = lineage
-}
-
-func inspect(pid int) process {
-	read := func(file string) []string {
-		text, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/" + file) // it may have ended, or belong to another user
-		return strings.Split(strings.TrimRight(string(text), "\x00"), "\x00")
-	}
-	stat, _ := procs.ReadStat(pid)
-	p := process{ID: stat.ID, parent: stat.Parent, args: read("cmdline")}
-	env := userenv.Environment(read("environ"))
-	isSet := func(name string) bool { return env.Get(name) != "" }
-	isOfGoTest := func(arg string) bool { return strings.HasPrefix(arg, "-test.") }
-	p.isWorker = slices.ContainsFunc([]string{"PYTEST_XDIST_WORKER", "NODE_TEST_CONTEXT", "JEST_WORKER_ID", "TEST_ENV_NUMBER"}, isSet) ||
-		slices.ContainsFunc(p.args, isOfGoTest)
-	return p
 }
 
 // AddClient notes that a process has called the API.
@@ -137,27 +106,4 @@ func (r *Registry) OtherTest(owner, caller int) string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return otherTest(r.lineages[owner], r.lineages[caller], r.clients)
-}
-
-func otherTest(ofOwner, ofCaller []process, clients map[procs.ID]bool) string {
-	includes := func(lineage []process, p process) bool {
-		return slices.ContainsFunc(lineage, func(other process) bool { return other.ID == p.ID })
-	}
-	if len(ofOwner) == 0 || includes(ofCaller, ofOwner[0]) {
-		return ""
-	}
-	for _, p := range ofCaller {
-		if includes(ofOwner, p) { // a common ancestor
-			break
-		}
-		if clients[p.ID] || slices.ContainsFunc(ofOwner, p.worksBeside) {
-			return fmt.Sprintf("process %d (%s)", p.PID, p.args[0])
-		}
-	}
-	return ""
-}
-
-// worksBeside reports whether one runner has started two processes as its workers.
-func (p process) worksBeside(other process) bool {
-	return p.parent == other.parent && (slices.Equal(p.args, other.args) || p.isWorker && other.isWorker)
 }

@@ -165,7 +165,7 @@ func (k *keeper) hasCrashed(node int) bool {
 func (k *keeper) start(ctx context.Context, nodes []int) error {
 	nodes = slices.DeleteFunc(nodes, func(node int) bool { return slices.ContainsFunc(cluster.Dependencies(k.server, node), k.isKeptDown) })
 	for _, group := range leases.StartOrder(k.server, k.harness.Cluster.Nodes(), nodes) {
-		if ctx.Err() != nil {
+		if wait.IsClosed(ctx.Done()) {
 			break
 		}
 		ready, cancel := k.settings.RestartContext(ctx)
