@@ -6,6 +6,7 @@ import json
 import os
 import subprocess
 import tempfile
+import threading
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -18,6 +19,7 @@ class Cluster:
     def __init__(self, program: str, arguments: Sequence[str], folder: Path) -> None:
         self._messages = tempfile.TemporaryFile()  # noqa: SIM115
         self._read = 0
+        self._closed = threading.Event()
         try:
             # In a session of its own, the cluster outlasts Ctrl-C until the tests have cleaned up.
             self._process = subprocess.Popen(
@@ -36,6 +38,18 @@ class Cluster:
             raise ChaosError("the cluster has not started:\n" + self.close(), "not_ready")
         self.env: dict[str, str] = json.loads(line)["env"]
 
+    def end_with_parent(self) -> None:
+        """Also end the cluster with the parent of this process. A worker of xdist outlives a killed controller by many seconds."""
+        parent = os.getppid()
+
+        def watch() -> None:
+            while os.getppid() == parent:
+                if self._closed.wait(0.1):
+                    return
+            self._process.terminate()
+
+        threading.Thread(target=watch, name="chaosctl", daemon=True).start()
+
     def new_messages(self) -> str:
         """Return what chaosctl has written to stderr since the last call."""
         descriptor = self._messages.fileno()
@@ -45,6 +59,7 @@ class Cluster:
 
     def close(self) -> str:
         """End the cluster, and return its last messages, such as a crash that no test has seen."""
+        self._closed.set()
         for pipe in (self._process.stdin, self._process.stdout):
             if pipe:
                 pipe.close()

@@ -50,6 +50,8 @@ def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
         cluster = Cluster(_find_program(early_config.getini("chaos_program"), settings_folder), arguments, folder)
     except ChaosError as error:
         raise pytest.UsageError(f"chaos_system: {error}") from None
+    if "PYTEST_XDIST_WORKER" in os.environ:
+        cluster.end_with_parent()
     variables = pytest.MonkeyPatch()
     for name, value in {**cluster.env, STARTED_BY_PYTEST: "1"}.items():
         variables.setenv(name, value)
