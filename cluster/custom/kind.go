@@ -9,8 +9,8 @@ import (
 	"chaosctl/cluster/system"
 	"chaosctl/internal/cluster/attach"
 	"chaosctl/internal/cluster/guarantee"
-	"chaosctl/internal/cluster/suite"
 	"chaosctl/internal/input/secret"
+	"chaosctl/internal/sys/suite"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load/application"
 )
@@ -20,7 +20,7 @@ type nodesOnly struct {
 	attach.Server
 	startHooks
 	secret.Learner
-	suite.Provider
+	suite.Provider[cluster.NodeConfig]
 }
 
 // kindOf returns the described service for a registry.

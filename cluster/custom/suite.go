@@ -9,7 +9,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/custom/internal/expand"
-	"chaosctl/internal/cluster/suite"
+	"chaosctl/internal/sys/suite"
 )
 
 // upSection adjusts what the command of chaosctl up finds.
@@ -33,7 +33,7 @@ func checkUp(s *service, m *mistakes) {
 // suiteProvider implements suite.Provider.
 type suiteProvider struct{ *session }
 
-var _ suite.Provider = (*adapter)(nil)
+var _ suite.Provider[cluster.NodeConfig] = (*adapter)(nil)
 
 // SuitePorts implements suite.Provider.
 func (p suiteProvider) SuitePorts(nodes int) (ports []suite.Port) {

@@ -18,7 +18,7 @@ func TestUpRunsAnExistingSuite(t *testing.T) {
 	const script = `pytest test_suite.py && PYTHONPATH=src pytest test_plain.py && python3 -m tabnanny -v test_plain.py`
 	r := w.run(t, u, "up", "--system", "suite.yaml", "--", "sh", "-c", script)
 	r.wantStatus(t, 0)
-	wantPrinted(t, r, "12 passed", "1 passed", "Clean bill of health")
+	wantPrinted(t, r, "13 passed", "1 passed", "Clean bill of health")
 }
 
 func TestUpRunsAnExistingSuiteWithoutNamespaces(t *testing.T) {
@@ -27,7 +27,7 @@ func TestUpRunsAnExistingSuiteWithoutNamespaces(t *testing.T) {
 	const script = `pytest test_suite.py -k 'not sandbox' && pytest -q test_deposit.py`
 	r := w.runCommand(t, w.confinedUser(t, "up", "--system", "suite.yaml", "--", "sh", "-c", script))
 	r.wantStatus(t, 1)
-	wantPrinted(t, r, "localhost is the real host", "7 passed", "[blind] - assert 200 == 100", "1 failed, 1 passed")
+	wantPrinted(t, r, "localhost is the real host", "8 passed", "[blind] - assert 200 == 100", "1 failed, 1 passed")
 }
 
 func TestUpFailsAScriptThatNeverReachesTheCluster(t *testing.T) {

@@ -42,7 +42,8 @@ EXAMPLES
    chaosctl up --system redis
 
 EXIT STATUS
-   that of COMMAND, else 2 usage error   3 the nodes did not start, or were never reached   4 refused, nothing was started`
+   that of COMMAND, else 2 usage error   3 the nodes did not start, or were never reached
+   4 refused, nothing was started`
 
 func upCommand(env Env) *cli.Command {
 	return &cli.Command{

@@ -56,3 +56,11 @@ func (c *conn) identifyCaller() {
 	c.caller = caller
 	c.isIdentified = true
 }
+
+// origin returns Hit.Caller. A request between other nodes probably serves the last request of a caller. The lock of the proxy is held.
+func (c *conn) origin() int {
+	if c.isIdentified {
+		return c.caller
+	}
+	return c.proxy.lastCaller
+}

@@ -40,7 +40,7 @@ func (r *Result) addLink(l Link) {
 // Hit is a request that got the outcome of a rule.
 type Hit struct {
 	Link
-	Caller  int // see Proxy.IdentifyCallers
+	Caller  int // the process that has sent or probably caused it: see Proxy.IdentifyCallers
 	Request string
 	Outcome Outcome
 	At      time.Time
@@ -70,7 +70,7 @@ type sentRequest struct {
 
 // beginHit needs the lock of the proxy.
 func beginHit(r *ActiveRule, c *conn, q *request) *hit {
-	h := &hit{rule: r, conn: c, request: q, evidence: Hit{Link: c.link, Caller: c.caller, Outcome: r.rule.Outcome, At: time.Now()}}
+	h := &hit{rule: r, conn: c, request: q, evidence: Hit{Link: c.link, Caller: c.origin(), Outcome: r.rule.Outcome, At: time.Now()}}
 	h.logOutcome(r.rule.Outcome)
 	c.openHits.Add(1)
 	r.open++

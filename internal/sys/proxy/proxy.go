@@ -41,6 +41,7 @@ type Proxy struct {
 	identified int
 	identify   func(*net.TCPConn) int
 	byCaller   map[int]int64
+	lastCaller int // that has sent data
 }
 
 // Relay relays a connection to the node that dial connects to. It returns when the connection has ended.

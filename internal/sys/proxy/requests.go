@@ -16,6 +16,7 @@ func (p *Proxy) record(c *conn, next chunk) {
 	p.messages[c.link]++
 	if c.isIdentified {
 		p.byCaller[c.caller]++
+		p.lastCaller = c.caller
 	}
 	c.logRequests(next)
 	if next.exchanges != nil && next.exchanges.head() != nil {

@@ -4,14 +4,14 @@ import (
 	"slices"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/cluster/suite"
+	"chaosctl/internal/sys/suite"
 	"chaosctl/internal/tools/up/api"
 )
 
 // localPortsOf returns the ports that lead from the command's localhost to the nodes.
 func localPortsOf(server cluster.Server, nodes []api.Node) []suite.Port {
 	var all []suite.Port
-	if provider, ok := server.(suite.Provider); ok {
+	if provider, ok := server.(suite.Provider[cluster.NodeConfig]); ok {
 		all = provider.SuitePorts(len(nodes))
 	}
 	for _, n := range nodes {

@@ -5,13 +5,13 @@ import (
 	"testing"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/cluster/suite"
+	"chaosctl/internal/sys/suite"
 	"chaosctl/internal/tools/up/api"
 )
 
 type described struct {
 	cluster.Server
-	suite.Provider
+	suite.Provider[cluster.NodeConfig]
 	ports []suite.Port
 }
 

@@ -13,10 +13,10 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/cluster/suite"
 	"chaosctl/internal/sys/procs"
 	"chaosctl/internal/sys/redirect"
 	"chaosctl/internal/sys/relay"
+	"chaosctl/internal/sys/suite"
 	"chaosctl/internal/tools/up/api"
 	"chaosctl/internal/tools/up/callers"
 )

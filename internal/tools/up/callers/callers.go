@@ -101,6 +101,14 @@ func (r *Registry) AddClient(pid int) {
 	}
 }
 
+// Lives reports whether a known process has not ended.
+func (r *Registry) Lives(pid int) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	lineage := r.lineages[pid]
+	return len(lineage) > 0 && lineage[0].Lives()
+}
+
 // OtherTest describes the test process to which a caller belongs. It returns "" unless that is surely not the owner of a fault.
 func (r *Registry) OtherTest(owner, caller int) string {
 	r.mu.Lock()

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 
 	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/procs"
@@ -29,7 +30,8 @@ func inspect(pid int) process {
 	}
 	stat, _ := procs.ReadStat(pid)
 	env := userenv.Environment(read("environ"))
-	markers := each.Map([]string{"PYTEST_XDIST_WORKER", "NODE_TEST_CONTEXT", "JEST_WORKER_ID", "TEST_ENV_NUMBER"}, env.Get)
+	names := []string{"PYTEST_XDIST_WORKER", "NODE_TEST_CONTEXT", "JEST_WORKER_ID", "TINYPOOL_WORKER_ID", "TEST_ENV_NUMBER"}
+	markers := each.Map(names, env.Get)
 	return process{ID: stat.ID, args: read("cmdline"), worker: strings.Join(markers, "")}
 }
 
@@ -55,7 +57,7 @@ func otherTest(ofOwner, ofCaller []process, clients map[procs.ID]bool) string {
 		return branch.String()
 	case clients[ancestor.ID]:
 		return ""
-	case slices.Equal(branch.args, ownBranch.args) && !branch.isShell():
+	case branch.title() == ownBranch.title() && !branch.isShell():
 		return branch.String()
 	}
 	if i := slices.IndexFunc(ofCaller[:fork], func(p process) bool { return clients[p.ID] }); i >= 0 {
@@ -64,11 +66,16 @@ func otherTest(ofOwner, ofCaller []process, clients map[procs.ID]bool) string {
 	return ""
 }
 
-// isWorkerOf knows the workers of some test runners. Those of most others have the same arguments.
+// isWorkerOf knows the workers of some test runners. Those of most others have the same title.
 func (p process) isWorkerOf(runner process) bool {
 	const ofXdist = "import sys;exec(eval(sys.stdin.readline()))" // it sets its variable only later
 	isOfRunner := func(arg string) bool { return arg == ofXdist || strings.HasPrefix(arg, "-test.timeout=") }
 	return p.worker != runner.worker || slices.ContainsFunc(p.args, isOfRunner)
+}
+
+// title returns the arguments without their numbers, because a worker may rename itself, as to "node (vitest 2)".
+func (p process) title() string {
+	return strings.Join(strings.FieldsFunc(strings.Join(p.args, " "), unicode.IsDigit), "")
 }
 
 // isShell reports whether a process may be a subshell, which has the arguments of its script.

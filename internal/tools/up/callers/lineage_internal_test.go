@@ -31,20 +31,21 @@ func TestOtherTest(t *testing.T) {
 		owner, caller []process
 		want          string
 	}{
-		"the owner":                       {owner, owner, ""},
-		"its child, which calls the API":  {owner, child(owner, 20, "python helper.py"), ""},
-		"its parent":                      {owner, runner, ""},
-		"an application beside the tests": {owner, child(script, 21, "python app.py"), ""},
-		"two forks of one test":           {child(client, 21, "python second.py"), child(client, 20, "python second.py"), ""},
-		"two subshells":                   {child(child(script, 21, "sh"), 22, "curl"), child(child(script, 23, "sh"), 24, "psql"), ""},
-		"two children of one worker":      {child(worker, 21, "curl"), child(worker, 22, "psql"), ""},
-		"an unknown caller":               {owner, nil, ""},
-		"an unknown owner":                {nil, sibling, ""},
-		"another worker":                  {owner, sibling, "process 4 (python)"},
-		"the child of another worker":     {owner, child(sibling, 21, "psql"), "process 4 (python)"},
-		"the owner is a worker's child":   {child(owner, 21, "curl"), sibling, "process 4 (python)"},
-		"another client of the API":       {owner, client, "process 5 (python)"},
-		"workers with their own files":    {worker, child(jest, 21, "@node b.js"), "process 21 (node)"},
+		"the owner":                            {owner, owner, ""},
+		"its child, which calls the API":       {owner, child(owner, 20, "python helper.py"), ""},
+		"its parent":                           {owner, runner, ""},
+		"an application beside the tests":      {owner, child(script, 21, "python app.py"), ""},
+		"two forks of one test":                {child(client, 21, "python second.py"), child(client, 20, "python second.py"), ""},
+		"two subshells":                        {child(child(script, 21, "sh"), 22, "curl"), child(child(script, 23, "sh"), 24, "psql"), ""},
+		"two children of one worker":           {child(worker, 21, "curl"), child(worker, 22, "psql"), ""},
+		"an unknown caller":                    {owner, nil, ""},
+		"an unknown owner":                     {nil, sibling, ""},
+		"another worker":                       {owner, sibling, "process 4 (python)"},
+		"the child of another worker":          {owner, child(sibling, 21, "psql"), "process 4 (python)"},
+		"the owner is a worker's child":        {child(owner, 21, "curl"), sibling, "process 4 (python)"},
+		"another client of the API":            {owner, client, "process 5 (python)"},
+		"workers with numbers in their titles": {child(runner, 21, "vitest 1"), child(runner, 22, "vitest 2"), "process 22 (vitest)"},
+		"workers with their own files":         {worker, child(jest, 21, "@node b.js"), "process 21 (node)"},
 	} {
 		if got := otherTest(c.owner, c.caller, clients); got != c.want {
 			t.Errorf("%s: %q, want %q", name, got, c.want)

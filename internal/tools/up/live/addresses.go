@@ -8,8 +8,9 @@ import (
 	"path/filepath"
 	"strconv"
 
+	"chaosctl/cluster"
 	"chaosctl/internal/cluster/sandboxlab"
-	"chaosctl/internal/cluster/suite"
+	"chaosctl/internal/sys/suite"
 	"chaosctl/internal/tools/up/api"
 	"chaosctl/metrics/history"
 )
@@ -73,7 +74,7 @@ func (s *Session) Addresses() (all []string) {
 
 // Variables returns those that the description of the running cluster has for the tests.
 func (s *Session) Variables(nodes api.Cluster) ([]string, error) {
-	provider, ok := s.Server().(suite.Provider)
+	provider, ok := s.Server().(suite.Provider[cluster.NodeConfig])
 	if !ok {
 		return nil, nil
 	}

@@ -3,11 +3,13 @@ package live
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 
 	"chaosctl/internal/cluster/sandboxlab"
 	"chaosctl/internal/runner/injection"
+	"chaosctl/internal/sys/wait"
 )
 
 // ErrNeverReached reports faults that have disturbed the nodes, but cannot have tested anything.
@@ -29,15 +31,15 @@ func (d *deployment) sendersSince(earlier map[int]int64) []int {
 	return slices.Sorted(maps.Keys(now))
 }
 
-// taker describes another test process that has taken an ended fault from its owner, or returns "". If the fault has hit no request of
-// the command itself, it counts as taken when only other tests have sent anything meanwhile.
+// taker describes another test process that has taken an ended fault from its owner, or returns "". A fault also counts as taken
+// if only other tests have sent anything meanwhile.
 func (r *run) taker(owner int) string {
 	d := r.deployment
 	if d.Callers == nil || r.active == nil || !injection.SeesCaller(r.Fault) {
 		return ""
 	}
 	for _, hit := range injection.Hits(r.active) {
-		if other := d.Callers.OtherTest(owner, hit.Caller); other != "" {
+		if other := d.Callers.OtherTest(owner, hit.Caller); other != "" && slices.Contains(r.senders, hit.Caller) {
 			return other
 		}
 	}
@@ -49,6 +51,50 @@ func (r *run) taker(owner int) string {
 		}
 	}
 	return other
+}
+
+// otherThan describes a client of the API if it is another test than the living one that has started some faults, or returns "".
+func (g *group) otherThan(client int) string {
+	callers := g.deployment.Callers
+	if callers == nil || g.isShared || !callers.Lives(g.owner) {
+		return ""
+	}
+	return callers.OtherTest(g.owner, client)
+}
+
+// noteInterruption precedes a request that ends the faults of all tests. It reports whether these are of another one.
+func (g *group) noteInterruption(client int) (isOfOther bool) {
+	other := g.otherThan(client)
+	isActive := slices.ContainsFunc(g.runs, func(r *run) bool { return !wait.IsClosed(r.ended) })
+	if other != "" && isActive {
+		g.interrupter.CompareAndSwap(nil, &other)
+	}
+	return other != ""
+}
+
+// whyUntested returns how another test has kept a fault from this one, or "".
+func (g *group) whyUntested(r *run) string {
+	const remedy = "run the tests of one cluster one after the other"
+	if other := g.interrupter.Load(); other != nil {
+		return fmt.Sprintf("another test, %s, has ended it: %s", *other, remedy)
+	}
+	if other := r.taker(g.owner); other != "" && !g.isShared {
+		return fmt.Sprintf("another test, %s, has taken it: %s", other, remedy)
+	}
+	return ""
+}
+
+// unhealedMisses follows the end of all faults. It names those without an effect that no test has healed; mu is held.
+func (s *Session) unhealedMisses() (err error) {
+	for _, g := range s.groupsInOrder() {
+		isForgotten := !g.isShared && g.deployment == s.newest.Load() // a reset is a way to end faults
+		for _, r := range g.runs {
+			if effect, _ := r.result(); !effect.Effective && isForgotten {
+				err = errors.Join(err, fmt.Errorf("%s was never healed, and had no effect: %s", effect.Fault, effect.Reason))
+			}
+		}
+	}
+	return err
 }
 
 // WasReached reports whether the command has ever tried to connect to a node, in this cluster or in one before it.

@@ -3,7 +3,6 @@ package live
 import (
 	"context"
 	"errors"
-	"fmt"
 	"math/rand/v2"
 	"sync"
 	"sync/atomic"
@@ -23,8 +22,9 @@ type group struct {
 	healNow    chan struct{}
 	runs       []*run
 
-	healing    sync.Once
-	isOrphaned atomic.Bool // its process has ended without a heal
+	healing     sync.Once
+	isOrphaned  atomic.Bool            // its process has ended without a heal
+	interrupter atomic.Pointer[string] // another test that has ended the faults
 }
 
 // starter says for whom some faults are.
@@ -100,9 +100,9 @@ func (g *group) heal(ctx context.Context) (effects []api.Effect, err error) {
 	g.await()
 	for _, r := range g.runs {
 		effect, runErr := r.result()
-		if other := r.taker(g.owner); other != "" && effect.Effective && !g.isShared {
+		if reason := g.whyUntested(r); reason != "" && effect.Effective {
 			effect.Effective = false
-			effect.Reason = fmt.Sprintf("another test, %s, has taken it: run the tests of one cluster one after the other", other)
+			effect.Reason = reason
 		}
 		effects = append(effects, effect)
 		err = errors.Join(err, runErr)

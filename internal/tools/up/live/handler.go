@@ -40,7 +40,7 @@ func Handler(ctx context.Context, s *Session, token string) http.Handler {
 	}
 	route("GET /cluster", func(*http.Request) (any, error) { return s.describe(ctx) })
 	route("POST /ready", func(r *http.Request) (any, error) { return serveReady(ctx, s, r) })
-	route("POST /reset", func(*http.Request) (any, error) { return s.Reset(ctx) })
+	route("POST /reset", func(r *http.Request) (any, error) { return s.resetFor(ctx, clientOf(r)) })
 	route("POST /faults", func(r *http.Request) (any, error) { return serveStart(ctx, s, r) })
 	route("DELETE /faults", func(r *http.Request) (any, error) { return serveHeal(ctx, s, r) })
 	route("DELETE /faults/{id}", func(r *http.Request) (any, error) { return serveHeal(ctx, s, r) })
@@ -108,7 +108,7 @@ func serveHeal(ctx context.Context, s *Session, r *http.Request) (api.Evidence, 
 	if id := r.PathValue("id"); id != "" {
 		return s.heal(r.Context(), id, allowsNoEffect)
 	}
-	return s.healAll(ctx, r.Context(), allowsNoEffect)
+	return s.healAll(ctx, r.Context(), clientOf(r), allowsNoEffect)
 }
 
 func serveReady(ctx context.Context, s *Session, r *http.Request) (api.Cluster, error) {

@@ -26,13 +26,34 @@ func (s *Session) heal(ctx context.Context, id string, allowsNoEffect bool) (api
 	return s.healGroups(ctx, []*group{g}, allowsNoEffect)
 }
 
-// healAll ends a test. It heals all faults, the newest first, and waits for the nodes. The context of the nodes outlasts the request.
-func (s *Session) healAll(nodesCtx, ctx context.Context, allowsNoEffect bool) (api.Evidence, error) {
+// groupsInOrder returns the faults that wait for their heal, the newest first; mu is held.
+func (s *Session) groupsInOrder() []*group {
+	return slices.SortedFunc(maps.Values(s.groups), func(a, b *group) int { return cmp.Compare(b.number, a.number) })
+}
+
+// takeOwn returns the faults that a client of the API may answer for. It also returns those of other tests, which stay for their own heals.
+func (s *Session) takeOwn(client int) (own, others []*group) {
 	s.mu.Lock()
-	groups := slices.SortedFunc(maps.Values(s.groups), func(a, b *group) int { return cmp.Compare(b.number, a.number) })
-	s.healed = s.groups
-	s.groups = map[string]*group{}
-	s.mu.Unlock()
+	defer s.mu.Unlock()
+	s.healed = map[string]*group{}
+	for _, g := range s.groupsInOrder() {
+		if g.noteInterruption(client) {
+			others = append(others, g)
+			continue
+		}
+		own = append(own, g)
+		s.healed[g.id] = g
+		delete(s.groups, g.id)
+	}
+	return own, others
+}
+
+// healAll ends a test. It heals all faults, and waits for the nodes. The context of the nodes outlasts the request.
+func (s *Session) healAll(nodesCtx, ctx context.Context, client int, allowsNoEffect bool) (api.Evidence, error) {
+	groups, ofOthers := s.takeOwn(client)
+	for _, g := range ofOthers {
+		_, _ = g.heal(ctx) // its own test gets the result
+	}
 	groups = slices.DeleteFunc(groups, (*group).endIfOrphaned)
 	evidence, healErr := s.healGroups(ctx, groups, allowsNoEffect)
 	_, err := s.finishTest(nodesCtx)
@@ -73,6 +94,16 @@ func (s *Session) healGroups(ctx context.Context, groups []*group, allowsNoEffec
 		return evidence, &api.Error{Code: codeOf(err), Message: err.Error(), Evidence: &evidence}
 	}
 	return evidence, nil
+}
+
+// resetFor is Reset for a client of the API, which may end the faults of other tests.
+func (s *Session) resetFor(ctx context.Context, client int) (api.Cluster, error) {
+	s.mu.Lock()
+	for _, g := range s.groups {
+		g.noteInterruption(client)
+	}
+	s.mu.Unlock()
+	return s.Reset(ctx)
 }
 
 // finishTest is awaitReady at the end of a test.

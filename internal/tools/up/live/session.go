@@ -77,7 +77,8 @@ func (s *Session) Reset(ctx context.Context) (api.Cluster, error) {
 func (s *Session) Close(ctx context.Context) (unreported, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.closeCurrent(ctx)
+	unreported, err = s.closeCurrent(ctx)
+	return errors.Join(unreported, s.unhealedMisses()), err
 }
 
 // CheckReached follows the command. It returns ErrNeverReached if no response has done so, also for faults that were not healed.

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import shlex
 import subprocess
 import tempfile
 import threading
@@ -35,7 +36,8 @@ class Cluster:
             raise ChaosError(f"cannot run {program}: {error.strerror}: install chaosctl, or give its path in chaos_program") from None
         line = self._process.stdout.readline() if self._process.stdout else b""
         if not line.startswith(b'{"env":'):
-            raise ChaosError("the cluster has not started:\n" + self.close(), "not_ready")
+            reason = self.close() or f"{shlex.join([program, 'up', '--serve', *arguments])} has printed no variables"
+            raise ChaosError(f"the cluster has not started:\n{reason}", "not_ready")
         self.env: dict[str, str] = json.loads(line)["env"]
 
     def end_with_parent(self) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import shlex
 import sys
 from collections.abc import Iterator
@@ -45,8 +46,9 @@ def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
         return
     settings_folder = early_config.inipath.parent if early_config.inipath else early_config.rootpath
     folder = early_config.invocation_params.dir if options.chaos_system else settings_folder
-    arguments = ["--system", system, *shlex.split(early_config.getini("chaos_flags"))]
     try:
+        _check_no_hidden_cluster()
+        arguments = ["--system", system, *_flags(early_config.getini("chaos_flags"))]
         cluster = Cluster(_find_program(early_config.getini("chaos_program"), settings_folder), arguments, folder)
     except ChaosError as error:
         raise pytest.UsageError(f"chaos_system: {error}") from None
@@ -65,6 +67,26 @@ def _needs_own_cluster() -> bool:
         return True
     is_later_worker = os.environ.get("PYTEST_XDIST_WORKER", FIRST_WORKER) != FIRST_WORKER
     return is_later_worker and STARTED_BY_PYTEST in os.environ
+
+
+def _check_no_hidden_cluster() -> None:
+    """tox removes most variables, but not PATH. A second cluster would silently ignore the flags of the first one."""
+    if re.search(r"/chaosctl-up-\w+/\w+/bin(:|$)", os.environ.get("PATH", "")):
+        raise ChaosError("pytest runs under chaosctl up, but has lost CHAOS_URL: keep CHAOS_*, as with pass_env of tox, or leave up out")
+
+
+def _flags(setting: str) -> list[str]:
+    """Give the logs of each further worker a folder of their own."""
+    try:
+        flags = shlex.split(setting)
+    except ValueError as error:
+        raise ChaosError(f"chaos_flags is no command line: {error}") from None
+    worker = os.environ.get("PYTEST_XDIST_WORKER", FIRST_WORKER)
+    for position, flag in enumerate(flags):
+        is_folder = flag.startswith("--logs=") or flags[position - 1 : position] == ["--logs"]
+        if is_folder and worker != FIRST_WORKER:
+            flags[position] = f"{flag}/{worker}"
+    return flags
 
 
 def _find_program(setting: str, folder: Path) -> str:

@@ -49,23 +49,32 @@ def test_one_route_heals_all(chaos):
     subprocess.run([sys.executable, "-c", INCREMENT], check=True)
 
 
-def take_from_other_test(address, shared):
-    """Return the output of a test process whose fault this one takes."""
-    code = f"import chaosctl_up, sys; f = chaosctl_up.Chaos().fault({LOSE!r}, shared={shared}); print(flush=True); input(); f.heal()"
+def beside_other_test(action, fault=LOSE, shared=False):
+    """Return the output of a second test process, which holds a fault during the action of this one."""
+    code = f"import chaosctl_up; f = chaosctl_up.Chaos().fault({fault!r}, shared={shared}); print(flush=True); input(); f.heal()"
     # The shell ends at once, so this process is no ancestor of the other one.
     script = ["sh", "-c", 'exec 3<&0; "$0" -c "$1" <&3 &', sys.executable, code]
     with subprocess.Popen(script, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as other:
         other.wait()
         other.stdout.readline()
-        with pytest.raises(redis.ConnectionError):
-            redis.Redis(*address).incr("n")
+        action()
         return other.communicate("\n")[0]
+
+
+def lose_increment(host, port):
+    with pytest.raises(redis.ConnectionError):
+        redis.Redis(host, port).incr("n")
 
 
 def test_taken_fault_is_an_error(chaos):
     cache = chaos.node("cache")
-    assert f"another test, process {os.getpid()} " in take_from_other_test((cache.host, cache.port), shared=False)
-    assert take_from_other_test((cache.host, cache.port), shared=True) == ""
+    assert f"another test, process {os.getpid()} " in beside_other_test(lambda: lose_increment(cache.host, cache.port))
+    assert beside_other_test(lambda: lose_increment(cache.host, cache.port), shared=True) == ""
+
+
+def test_fault_that_another_test_ends_is_an_error(chaos):
+    assert "has ended it" in beside_other_test(lambda: chaos.call("DELETE", "/faults"), "pause(node=cache)")
+    assert "has ended it" in beside_other_test(chaos.reset, "pause(node=cache)")
 
 
 @pytest.mark.parametrize("host", ["localhost", "127.0.0.1", "cache"])
@@ -77,7 +86,7 @@ def test_sandbox_has_usual_addresses(chaos, host):
         socket.create_connection((host, 6379))
     with chaos.fault("partition(nodes=cache)"), pytest.raises(redis.TimeoutError):
         redis.Redis(host, socket_timeout=0.2).ping()
-    assert "another test" in take_from_other_test((host, 6379), shared=False)
+    assert "has taken it" in beside_other_test(lambda: lose_increment(host, 6379))
 
 
 @pytest.mark.parametrize("address", ["127.0.0.1", ""])

@@ -1,8 +1,6 @@
 // Package suite has what a described system offers to the user's own test suite, which chaosctl up runs beside it.
 package suite
 
-import "chaosctl/cluster"
-
 // Port is a port of a node that the suite may expect on localhost.
 type Port struct {
 	Local  int // on localhost
@@ -13,10 +11,11 @@ type Port struct {
 	IsPublished bool
 }
 
-// Provider is a cluster.Server that knows more about its nodes than their main ports.
-type Provider interface {
+// Provider is a cluster.Server that knows more about its nodes than their main ports. Config is cluster.NodeConfig, which this
+// layer cannot import.
+type Provider[Config any] interface {
 	// SuitePorts returns the further ports in a cluster of a size.
 	SuitePorts(nodes int) []Port
 	// SuiteVariables returns entries NAME=VALUE for the environment of the suite. The node has the addresses that the suite must use.
-	SuiteVariables(primary cluster.NodeConfig) ([]string, error)
+	SuiteVariables(primary Config) ([]string, error)
 }
