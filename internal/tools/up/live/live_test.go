@@ -17,6 +17,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults"
+	"chaosctl/faults/fault"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/injection"
@@ -45,7 +46,7 @@ func inWorld(t *testing.T, test func(w world)) {
 		store := &fakelab.Store{Lab: l}
 		session := live.NewSession(live.Config{
 			Blueprint: injection.Blueprint{Lab: l, Server: store}, Dir: t.TempDir(), Settings: cycle.Settings{Nodes: size, Quorum: 2},
-			Catalog: live.NewCatalog(runner.Registry{Faults: faults.Builtin()}, store.Kind(), l.Kind(), size),
+			Catalog: live.NewCatalog(runner.Registry{Faults: append(faults.Builtin(), patch())}, store.Kind(), l.Kind(), size),
 		})
 		if _, err := session.Reset(t.Context()); err != nil {
 			t.Fatal(err)
@@ -58,6 +59,15 @@ func inWorld(t *testing.T, test func(w world)) {
 		}()
 		test(world{t, l, live.Handler(t.Context(), session, "token")})
 	})
+}
+
+// patch is a pause that needs the node's own program, as a fault on its memory does.
+func patch() fault.Kind {
+	all := faults.Builtin()
+	k := all[slices.IndexFunc(all, func(k fault.Kind) bool { return k.Spec.Name == "pause" })]
+	k.Spec.Name = "patch"
+	k.Spec.Needs.Lab = []lab.Capability{lab.Signals, lab.Programs}
+	return k
 }
 
 // response has the fields of all responses.
@@ -273,8 +283,13 @@ func TestFaultWaitsForTheBootOfItsNode(t *testing.T) {
 			return nil
 		}
 		w.start("kill(node=0,down=1s)")
-		time.Sleep(time.Second + time.Millisecond)
-		w.heal(w.start("rolling_restart(nodes=0)")) // without the wait, its node would be down
+		time.Sleep(time.Second + bootTime/2)
+		began := time.Now()
+		patched := w.start("patch(node=0)")
+		if waited := time.Since(began); waited < bootTime/2 {
+			w.Errorf("the fault has hit the node %v before the end of its boot", bootTime/2-waited)
+		}
+		w.heal(patched)
 		w.wantServing(0, 1, 2)
 	})
 }
