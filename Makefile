@@ -323,13 +323,19 @@ test-runtimes: deps build ## check without root that power cuts find a missing s
 $(TOOLS)/commands/installed: | deps
 	@python3 -m venv --clear $(@D)
 	@$(@D)/bin/pip install --quiet --disable-pip-version-check black==26.12.0 ruff==0.17.8 uv==0.14.0
-	@npm install --prefix $(@D) --no-audit --no-fund --silent prettier@3.10.3
+	@npm install --prefix $(@D) --no-audit --no-fund --silent prettier@3.10.3 eslint@8.57.1
 	@touch $@
 
 .PHONY: test-commands
 test-commands: NEEDS += python3 python3-venv npm perl sqlite3 strace
-test-commands: deps build $(TOOLS)/commands/installed ## sweep the crash points of twelve real tools, and confirm four failures with strace
+test-commands: deps build $(TOOLS)/commands/installed ## sweep the crash points of twelve real tools, and of five before and after their fix
 	@PATH="$$PATH:$$(go env GOROOT)/bin" test/commands/real-tools bin/chaosctl $(TOOLS)/commands
+	@test/commands/fixed-tools bin/chaosctl $(TOOLS)/fixed
+
+.PHONY: bench-commands
+bench-commands: NEEDS += python3 python3-venv npm sqlite3 ed rsync gcc
+bench-commands: deps build $(TOOLS)/commands/installed ## sweep 30 everyday commands as an ordinary user, who needs a JDK, cargo and sponge
+	@PATH="$$PATH:$$(go env GOROOT)/bin" test/commands/everyday bin/chaosctl $(TOOLS)/commands
 
 .PHONY: test-junit
 test-junit: NEEDS += redis-server

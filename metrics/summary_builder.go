@@ -95,7 +95,8 @@ func (b *SummaryBuilder) Add(r Record) {
 	b.search.add(r)
 	b.failures.add(r)
 	b.repeats.add(r)
-	if r.Family != history.Commands { // no flag accepts a failure of a command
+	// No entry accepts the failure of a command in a record of 0.7.0, which has no symptoms.
+	if r.Family != history.Commands || r.Verdict != Fail || len(r.Symptoms) > 0 {
 		b.known.add(r)
 	}
 	b.hasDiskFaults = b.hasDiskFaults || hasDiskFault(r)

@@ -27,6 +27,12 @@ func addCommandMarkdown(m *markdown, s metrics.Summary, style Style) {
 		m.addRow(markdownCode(f.Fault), markdownVerdict(f.Verdict), passed, markdownText(strings.Join(examples, "; ")))
 	}
 	m.add("\n")
+	for _, f := range s.Failures {
+		if f.Verdict == metrics.Fail && f.Title != "" {
+			status := map[bool]string{true: "Known", false: "Problem"}[f.Known]
+			m.add(fmt.Sprintf("- %s %s: %s\n", status, markdownCode(string(f.Signature)), markdownText(f.Reason)))
+		}
+	}
 	for _, reason := range s.ReasonsInParts() {
 		if reason.Cycles == "" { // the table has the others
 			m.add("- " + markdownText(reason.String()) + "\n")

@@ -54,6 +54,7 @@ type Sweep struct {
 	Folder   string `json:"folder"`              // has the recording, and the log of each point that did not pass
 	IsRepeat bool   `json:"is_repeat,omitempty"` // the folder has the recording already
 	Point    int    `json:"point,omitempty"`     // the only one to check; 0 for all
+	FullDisk bool   `json:"full_disk,omitempty"` // the errors include one
 }
 
 // Campaign holds all settings of a run. It is stored, sent to the shards, and can be run again.

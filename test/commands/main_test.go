@@ -13,6 +13,7 @@ import (
 
 	"chaosctl/internal/sys/filetree"
 	"chaosctl/test/gobuild"
+	"chaosctl/test/needs"
 )
 
 // bin is the folder with chaosctl.
@@ -56,6 +57,7 @@ type home struct {
 // newHome belongs to an ordinary user, unless a test that runs as root wants to stay root.
 func newHome(t *testing.T, staysRoot bool, setup string) home {
 	t.Helper()
+	needs.Namespaces(t)
 	t.Parallel()
 	dir, err := os.MkdirTemp("", "home")
 	if err != nil {

@@ -31,8 +31,11 @@ func TestVerdicts(t *testing.T) {
 		{"removal and rename", "mkdir d; echo x >d/x", sh("rm -r d && mv settings moved"), pass, ""},
 		{"removal before the successor is safe", "", "-- gzip settings", inconclusive, "settings is gone before settings.gz"},
 		{"removal after that", "", "-- gzip --synchronous settings", pass, ""},
-		{"varying file in place", "", sh("date +%N >settings"), inconclusive, "settings is empty"},
+		{"varying file in place", "", sh("date +%N >settings"), fail, "settings is empty"},
 		{"hard links", "ln settings twin", "--check 'cmp settings twin'" + sh("echo new >settings"), pass, ""},
+		{"rename of a folder", "mkdir -p d/e; echo x >d/e/x", python("import os; os.rename('d','moved')"), pass, ""},
+		{"warm cache", "mkdir ../.cache; echo new >../.cache/x", sh("grep new ~/.cache/x && echo x >~/.cache/y && " + careful), pass, ""},
+		{"private /tmp", "", sh("echo x >/tmp/chaosctl-test-$$ && echo x >/var/tmp/chaosctl-test-$$ && " + careful), pass, ""},
 		{"read-only folder", "mkdir d; echo x >d/x; chmod 500 d", sh("test ! -w d && chmod 700 d && rm d/x && chmod 0 d"), pass, ""},
 		{"mapping", "seq 3000 >settings", python("import mmap; f=open('settings','r+b'); m=mmap.mmap(f.fileno(),0); m[:9000]=b'x'*9000"), fail, "some sectors"},
 		{"threads", "for f in a b c; do echo old >$f; done", "--fault kill" + python(`import os,threading
@@ -41,9 +44,13 @@ def save(f):
     os.rename(f+'.tmp',f)
 for f in 'abc': threading.Thread(target=save,args=f).start()`), pass, "9 of 9"},
 
-		{"freed block", "", sh("echo new >settings"), fail, "than it frees"},
-		{"freed block and a copy", "echo new >source", "-- cp source settings", fail, "than it frees"},
-		{"one block too few", "", "--fault disk_full" + sh("seq 1500 >settings"), fail, "settings has 4096 bytes"},
+		{"rewrite on a full disk", "", "--fault disk_full" + sh("echo new >settings"), fail, "settings is empty"},
+		{"copy on a full disk", "echo new >source", "--fault disk_full -- cp source settings", fail, "settings is empty"},
+		{"one block too few", "", "--fault disk_full --output json" + sh("seq 1500 >settings"), fail, "has 4096 bytes"},
+		{"ignored failure of a sync", "", "--fault disk_error" + sh("echo new >tmp && { sync tmp; mv tmp settings; }"), fail, "at the sync of tmp"},
+		{"ignored failure of a sync in TMPDIR", "", "--fault disk_error" + sh("t=$(mktemp); echo new >$t; sync $t; mv $t settings"), fail, "at the sync of $TMPDIR/"},
+		{"header that needs a longer file", "seq 2000 >settings", "--fault power_cut --output json" + sh("echo more >>settings; printf X 1<>settings; sync settings"), fail, "no new length"},
+		{"ignored failure of a folder's sync", "", "--fault disk_error" + sh(careful+" || test ! -e tmp"), pass, "2 of 2 pass"},
 		{"success on a full disk", "", sh(careful + "; true"), fail, "still old, although the command reported success"},
 		{"success after slow retries", "", "--fault disk_full" + sh(careful+" || sleep 5"), fail, "still old, although the command reported success"},
 		{"ignored short write", "", "--fault disk_full" + python("import os; os.write(os.open('t',65),b'x'*9000); os.rename('t','settings')"), fail, "4096 bytes"},
@@ -55,19 +62,18 @@ for f in 'abc': threading.Thread(target=save,args=f).start()`), pass, "9 of 9"},
 		{"failure", "", sh("echo oops; exit 7"), inconclusive, "oops"},
 		{"no program", "", "-- no-such-program", inconclusive, "no-such-program"},
 		{"no change", "", "-- cat", inconclusive, "changes no file"},
-		{"only a new file", "", sh("echo x >created"), inconclusive, "incomplete: created"},
+		{"only a new file", "", sh("echo x >created"), pass, "no damage by itself: created"},
+		{"only a new file, once", "", sh("set -C; echo x >created"), inconclusive, "incomplete: created"},
 		{"only a mode", "", "-- chmod 600 settings", inconclusive, "changes no file"},
-		{"varying new file", "", sh("echo $$ >pid && " + careful), inconclusive, "undisturbed runs: pid"},
+		{"varying new file", "", sh("echo $$ >pid && " + careful), pass, "undisturbed runs: pid"},
 		{"varying name", "", sh("cp settings backup$$ && " + careful), pass, "undisturbed runs: backup"},
-		{"timestamp", "", sh("date +%s >tmp && sync tmp && mv tmp settings"), inconclusive, "undisturbed runs: settings"},
+		{"timestamp", "", sh("date +%s >tmp && sync tmp && mv tmp settings"), pass, ""},
 		{"timestamp with a check", "", "--check 'test -s settings'" + sh("date +%N >tmp && sync tmp && mv tmp settings"), pass, ""},
 		{"input", "", sh("grep other >tmp && sync tmp && mv tmp settings") + " <../other/file", pass, ""},
-		{"rare call among thousands", "", "--fault kill --fail-fast" + sh("many() { for i in $(seq 1000); do echo; done >>out; }; many; echo new >settings; many"), fail, "1 of 5 crash"},
+		{"rare call among thousands", "", "--fault kill --fail-fast" + sh("many() { for i in $(seq 1000); do echo; done >>out; }; many; echo new >settings; many"), fail, "1 of 4 crash"},
 
 		{"failing check", "", "--check false" + sh(careful), inconclusive, "after an undisturbed run"},
 		{"check that needs the new file", "", "--check 'grep new settings'" + sh(careful), inconclusive, "before the command"},
-		{"check of the original", "", "--check 'grep . ~/work/settings'" + sh("echo new >settings"), inconclusive, "not its copy"},
-		{"large folder", "truncate -s 1G big", sh(careful), refused, "512 MiB"},
 		{"flag of services", "", "--writes 3 -- true", usage, "--writes"},
 		{"no dashes", "", "touch settings", usage, "-- before a command"},
 	} {
@@ -88,9 +94,7 @@ func TestStoredResult(t *testing.T) {
 	if strings.Contains(summaries, "cycle") || strings.Contains(summaries, "acknowledged") {
 		t.Errorf("a command has neither cycles nor acknowledged writes:\n%s", summaries)
 	}
-	if output := h.expect(fail, "chaosctl check --verbose"+stored, "Ctrl-C at"); strings.Contains(output, "known:") {
-		t.Errorf("the result proposes an entry that no flag takes:\n%s", output)
-	}
+	h.expect(fail, "chaosctl check --verbose"+stored, "Ctrl-C at", `signature: "damaged file: settings"`)
 	h.expect(fail, "chaosctl replay --output junit"+stored, "<failure")
 	h.expect(fail, "chaosctl replay --fault kill --output jsonl"+stored, `"verdict":"fail"`)
 	h.expect(pass, "echo '"+careful+"' >work/save; chaosctl replay --out fixed"+stored, "fixed: ")

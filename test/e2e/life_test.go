@@ -94,6 +94,24 @@ func TestErrorPointsReplay(t *testing.T) {
 	}
 }
 
+func TestErrorPointsHaveShortWritesAndAFullDisk(t *testing.T) {
+	t.Parallel()
+	for bug, test := range map[string]struct{ fault, point string }{
+		"ignores-count": {"disk_error(call=write,file=journal)", "after half of its bytes"},
+		"frees-space":   {"disk_full", "full disk at write of"},
+	} {
+		t.Run(bug, func(t *testing.T) {
+			t.Parallel()
+			w := newLifeStore(t, bug, lifeRows)
+			schedule := test.fault + " with(crash_points=all,writes=2,clients=1)"
+			r := w.runCommand(t, w.confined(t, "run", "--system", "store.yaml", "--fault", schedule, "--cycles", "1", "--id", "bug"))
+			r.wantStatus(t, 1)
+			wantPhrases(t, "the result", strings.Join(strings.Fields(r.stdout), " "), test.point)
+			w.runCommand(t, w.confined(t, "replay", "runs/bug")).wantStatus(t, 1)
+		})
+	}
+}
+
 func TestErrorIsNotBlamedForItsEnding(t *testing.T) {
 	t.Parallel()
 	w := newHabitStore(t, newWorkspaceOnAnyHost(t, currentUser()), "no-sync")

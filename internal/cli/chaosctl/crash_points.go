@@ -45,9 +45,9 @@ func crashPointsCommand(env Env) *cli.Command {
 around those, and for the first ones, it restarts the node on what a power cut would have left, whole and torn.
 With the FOLDER of an earlier run, it uses that recording again.
 
-With a COMMAND, it runs that many times in a copy of the current folder, which may have 512 MiB and 50,000 files.
-It tries Ctrl-C, a kill, a full disk and a power cut at each call that changes a file, and stops changes outside
-the copy. The result goes to ~/.cache/chaosctl, unless --out is given.
+With a COMMAND, it runs that many times in the current folder, and discards all its changes of files. It tries
+Ctrl-C, a kill, a full disk, a failed sync and a power cut at the calls that change a file. The result goes to
+~/.cache/chaosctl, unless --out is given.
 
 EXAMPLES
    chaosctl crash-points -- ruff format app.py
@@ -119,6 +119,7 @@ func (env Env) crashPointsTask(c *cli.Context) (t crashpoints.Task, _ *campaign.
 	}
 	t.Campaign, t.Dir, t.IncludeStart, t.TearsAppends = p.Campaign, p.Dir, c.Bool(flagIncludeStart), !c.Bool(flagWholeAppends)
 	t.Errors = !c.Bool(flagCrashesOnly)
+	t.FullDisk = t.Errors
 	t.Campaign.Regressions = nil
 	return t, p, nil
 }

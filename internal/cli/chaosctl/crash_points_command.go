@@ -16,14 +16,19 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/catalog"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/sys/confine"
 	"chaosctl/internal/tools/crashcommand"
+	"chaosctl/metrics"
 )
 
 const (
 	flagCheckCommand = "check"
 	flagAllow        = "allow"
+	flagIgnore       = "ignore"
+	flagNoOverlay    = "no-overlay"
 )
 
 // commandSweeper runs, shows and replays the crash points of commands.
@@ -31,8 +36,11 @@ type commandSweeper struct{ Env }
 
 func commandSweepFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: flagCheckCommand, DefaultText: "each existing file is old or new", Usage: "after each fault of a command, the shell `SCRIPT` must pass; $" + crashcommand.SucceededVariable + " is 1 if the command had reported success, else 0"},
-		&cli.StringSliceFlag{Name: flagAllow, Usage: "let a command and its check really change `PATH`, outside the copy"},
+		&cli.StringFlag{Name: flagCheckCommand, DefaultText: "each file is old, new or saved atomically", Usage: "after each fault of a command, the shell `SCRIPT` must pass; $" + crashcommand.SucceededVariable + " is 1 if the command had reported success, else 0"},
+		&cli.StringSliceFlag{Name: flagAllow, Usage: "let a command and its check really change `PATH`, outside the current folder"},
+		&cli.StringSliceFlag{Name: flagIgnore, Usage: "do not judge the files of a command at or below `PATH`, which may have * and ?"},
+		&cli.StringSliceFlag{Name: flagKnown, Usage: "let the problems of a command in `FILE` not fail it"},
+		&cli.BoolFlag{Name: flagNoOverlay, DisableDefaultText: true, Usage: "run a command in a copy of the current folder, without namespaces"},
 		&cli.StringSliceFlag{Name: flagFault, DefaultText: "all", Usage: "try only `FAULT` on a command: " + strings.Join(crashcommand.Faults(), ", ")},
 		&cli.DurationFlag{Name: flagTimeout, Value: crashcommand.DefaultTimeout, Usage: "give each run of a command or its check `DURATION`"},
 	}
@@ -102,10 +110,21 @@ func applySweepFlag(c *cli.Context, name string, t *crashcommand.Task) (err erro
 	case flagAllow:
 		for _, path := range c.StringSlice(name) {
 			if path = crashcommand.Resolve(path); confine.Contains(t.Source, path) {
-				return fmt.Errorf("%s is in the folder that chaosctl copies, which never changes", path)
+				return fmt.Errorf("%s is in the folder that chaosctl tests, which never changes", path)
 			}
 			t.Allowed = append(t.Allowed, path)
 		}
+	case flagIgnore:
+		for _, pattern := range c.StringSlice(name) {
+			if _, err := filepath.Match(pattern, ""); err != nil || pattern == "" {
+				return fmt.Errorf("%q must be a path, or a pattern such as 'logs/*.txt'", pattern)
+			}
+			t.Ignored = append(t.Ignored, pattern)
+		}
+	case flagKnown:
+		t.Known, err = readKnownProblems(c.StringSlice(name))
+	case flagNoOverlay:
+		t.NoOverlay = c.Bool(name)
 	case flagFault:
 		list := cmp.Or(strings.Join(c.StringSlice(name), ","), c.String(name)) // replay takes one value
 		t.Faults = strings.Split(list, ",")
@@ -143,6 +162,17 @@ func applySweepFlag(c *cli.Context, name string, t *crashcommand.Task) (err erro
 	return err
 }
 
+func readKnownProblems(paths []string) (all []metrics.KnownFailure, err error) {
+	entries, err := catalog.ReadKnownFiles(paths)
+	if mistake, ok := errors.AsType[*runner.FieldError](err); ok {
+		return nil, errors.New(mistake.Problem)
+	}
+	for _, entry := range entries {
+		all = append(all, metrics.KnownFailure{Signature: metrics.Signature(entry.Signature), Note: entry.Note, Faults: entry.Faults})
+	}
+	return all, err
+}
+
 func aboveZero[T int | time.Duration](value T) (T, error) {
 	if value <= 0 {
 		return 0, fmt.Errorf("%v must be more than 0", value)
@@ -161,7 +191,7 @@ func (env commandSweeper) sweepCommand(c *cli.Context, task crashcommand.Task, e
 	if err := task.Prepare(given(c, flagOut, c.String), c.String(flagID)); err != nil {
 		return &failure{ExitRefused, codeOutput, err}
 	}
-	fmt.Fprintf(env.Stderr, "Testing %s in a copy of %s\nThe command runs many times, with its network requests.\n", oneLine(task.CommandLine()), oneLine(task.Source))
+	fmt.Fprintf(env.Stderr, "Testing %s in %s\nThe command runs many times, with its network requests.\n", oneLine(task.CommandLine()), oneLine(task.Source))
 	if len(task.Allowed) > 0 {
 		fmt.Fprintf(env.Stderr, "Each run may really change %s\n", oneLine(strings.Join(task.Allowed, ", ")))
 	}
@@ -180,6 +210,9 @@ func (env commandSweeper) sweepCommand(c *cli.Context, task crashcommand.Task, e
 	}
 	if report == nil {
 		os.Remove(task.Dir)
+		if errors.Is(err, crashcommand.ErrCannotCopy) {
+			return &failure{ExitRefused, codeOutput, err}
+		}
 		return err
 	}
 	if earlier != nil && task.Point == 0 {
@@ -230,7 +263,14 @@ func (env commandSweeper) commandSweepProgress(isQuiet bool) func(crashcommand.P
 	const interval = 3 * time.Second
 	last := time.Now()
 	return func(p crashcommand.Progress) {
-		if !isQuiet && time.Since(last) >= interval {
+		switch {
+		case p.Place == crashcommand.InOverlay:
+			fmt.Fprintln(env.Stderr, "An overlay discards its changes of files.")
+		case p.Place == crashcommand.InCopy:
+			fmt.Fprintln(env.Stderr, "It runs in a copy of that folder.")
+		case len(p.Servers) > 0:
+			fmt.Fprintln(env.Stderr, "warning:", oneLine(crashcommand.ServerWarning(p.Servers)))
+		case !isQuiet && time.Since(last) >= interval:
 			last = time.Now()
 			fmt.Fprintf(env.Stderr, "%d of %d crash points\n", p.Checked, p.Total)
 		}

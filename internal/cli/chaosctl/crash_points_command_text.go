@@ -2,7 +2,6 @@ package chaosctl
 
 import (
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -79,6 +78,7 @@ func (t *sweepText) result() {
 	t.heading(r.Verdict, r.Summary)
 	if r.Checked > 0 {
 		t.faults()
+		t.problems()
 		t.rule()
 	}
 	t.row("Output", r.Output...)
@@ -101,7 +101,11 @@ func (t *sweepText) faults() {
 			t.row(title, t.report.WhyUntried(fault))
 			continue
 		}
-		alike, all := t.report.Count(fault, p.Verdict)
+		alike, all := t.report.Count(p)
+		if p.IsKnown {
+			t.row(title, fmt.Sprintf("%d of %d have known problems, and no other fails", alike, all))
+			continue
+		}
 		if p.Verdict == metrics.Pass {
 			t.row(title, fmt.Sprintf("%d of %d pass", alike, all))
 			continue
@@ -113,6 +117,33 @@ func (t *sweepText) faults() {
 		t.tornAppends(p)
 	}
 	t.WriteString("\n")
+}
+
+// problems lists each with the entry that would accept it.
+func (t *sweepText) problems() {
+	const shown = 50
+	all := t.report.Problems
+	var entries []string
+	for _, p := range all[:min(len(all), shown)] {
+		label := "Known"
+		if !p.IsKnown {
+			label = "Problem"
+			entries = append(entries, fmt.Sprintf("- signature: %q", p.Signature))
+		}
+		t.row(label, fmt.Sprintf("%s, at %d of the points, such as point %d", p.Signature, p.Points, p.First))
+	}
+	if len(all) > shown {
+		t.row("", fmt.Sprintf("and %d more, which --output json lists", len(all)-shown))
+	}
+	if len(entries) > 0 {
+		t.row("To accept", "use --"+flagIgnore+" PATH, or put its line into a file for --"+flagKnown+":")
+	}
+	for _, entry := range entries {
+		t.line("", entry)
+	}
+	if len(all) > 0 {
+		t.WriteString("\n")
+	}
 }
 
 func (t *sweepText) tornAppends(p *crashcommand.Point) {
@@ -128,32 +159,22 @@ func (t *sweepText) rule() {
 	}
 }
 
+// stopped does not advise --allow, with which the faults would hit the real files.
 func (t *sweepText) stopped() {
-	var calls, flags []string
+	var calls []string
 	isOriginal := false
 	for _, v := range t.report.Stopped {
-		if v.Path == "" {
-			continue
-		}
-		calls = append(calls, v.Call+" of "+v.Path)
-		path := filepath.Dir(v.Path) // the name may be random, or that of a lock
-		if confine.Contains(path, t.report.Source) {
-			path = v.Path
-		}
-		flag := "--" + flagAllow + " " + reports.ShellQuote(path)
-		if confine.Contains(t.report.Source, v.Path) {
-			isOriginal = true
-		} else if !slices.Contains(flags, flag) {
-			flags = append(flags, flag)
+		if v.Path != "" {
+			calls = append(calls, v.Call+" of "+v.Path)
+			isOriginal = isOriginal || confine.Contains(t.report.Source, v.Path)
 		}
 	}
 	t.row("Stopped", calls...)
-	if isOriginal {
+	switch {
+	case isOriginal:
 		t.row("", "your folder never changes: name its files by relative paths, or by $PWD")
-	}
-	if len(flags) > 0 {
-		t.row("", "to let each run really change that, add")
-		t.line("", strings.Join(flags, " "))
+	case len(calls) > 0:
+		t.row("", "to test those files, let the command keep them in the current folder, as with sh -c 'HOME=$PWD/home ...'")
 	}
 }
 
@@ -217,6 +238,15 @@ func (t *sweepText) point(p *crashcommand.Point) {
 	if p.CheckEnding != "" {
 		t.row("Check", append([]string{p.CheckEnding}, p.CheckOutput...)...)
 	}
+	if p.RerunEnding != "" {
+		t.row("Next run", append([]string{p.RerunEnding}, p.RerunOutput...)...)
+	}
+	for _, problem := range p.Problems {
+		if !slices.Contains(damage, problem.Reason) && p.CheckEnding == "" {
+			t.row("Problem", problem.Reason)
+		}
+	}
+	t.row("Note", p.Notes...)
 	if p.Verdict == metrics.Inconclusive {
 		t.row("Not judged", p.Reason)
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/runner/crashplan"
 	"chaosctl/internal/runner/cycle/calls"
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/sys/durable"
@@ -36,7 +37,7 @@ type lifeDriver struct {
 	elapsed  func() time.Duration
 	maxGrace time.Duration // 0 for no limit
 
-	began map[calls.Phase]time.Duration
+	began map[crashplan.Phase]time.Duration
 	done  int // operations
 
 	mu           sync.Mutex // guards the fields below
@@ -76,13 +77,13 @@ func (l *lifeDriver) mark(m Moment, thread int, isWanted func(durable.State) boo
 }
 
 // markEnd ends a phase. The last flush of the recording has the power cuts after the reopening.
-func (l *lifeDriver) markEnd(phase calls.Phase) {
+func (l *lifeDriver) markEnd(phase crashplan.Phase) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.mark(Moment{Call: calls.Call{Phase: phase}, IsEnd: true}, 0, func(s durable.State) bool { return phase != calls.Reopening || s == durable.Killed })
+	l.mark(Moment{Call: crashplan.Call{Phase: phase}, IsEnd: true}, 0, func(s durable.State) bool { return phase != crashplan.Reopening || s == durable.Killed })
 }
 
-func (l *lifeDriver) enter(phase calls.Phase) {
+func (l *lifeDriver) enter(phase crashplan.Phase) {
 	l.began[phase] = l.elapsed()
 	l.log.Enter(phase)
 }
@@ -140,13 +141,13 @@ func (l *lifeDriver) endLoad(ctx context.Context) error {
 			return fmt.Errorf("the node ended during the workload, without a fault: %s", strings.TrimSpace(e.Status+" "+e.Message))
 		}
 	}
-	l.markEnd(calls.Load)
+	l.markEnd(crashplan.Load)
 	l.cycle.rec.addWindow(endWindow(schedule.KillPointFault, from, l.elapsed()))
 	return nil
 }
 
 // restart returns why the node does not serve again, or "". It tries to read the node only once after a channel is closed.
-func (l *lifeDriver) restart(ctx context.Context, phase calls.Phase, isHarmed <-chan struct{}) (problem string) {
+func (l *lifeDriver) restart(ctx context.Context, phase crashplan.Phase, isHarmed <-chan struct{}) (problem string) {
 	c := l.cycle
 	l.enter(phase)
 	ready, cancel := c.plan.settings.RestartContext(ctx)
@@ -177,7 +178,7 @@ func (l *lifeDriver) stop(ctx context.Context) (isClean bool, _ error) {
 	if wait.IsClosed(process.Exited()) {
 		return false, l.kill(ctx)
 	}
-	l.enter(calls.Stop)
+	l.enter(crashplan.Stop)
 	_ = process.Signal(syscall.SIGTERM) // it fails for a node that has just ended
 	isClean = wait.For(patient, process.Exited())
 	err := l.kill(ctx)
@@ -193,7 +194,7 @@ func (l *lifeDriver) stop(ctx context.Context) (isClean bool, _ error) {
 		w.Facts["killed_after_grace"] = 1
 	}
 	c.rec.addWindow(w)
-	l.markEnd(calls.Stop)
+	l.markEnd(crashplan.Stop)
 	return isClean, err
 }
 
@@ -209,7 +210,7 @@ const batchPerClient = 10
 
 func always(int) bool { return true }
 
-func (l *lifeDriver) run(ctx context.Context, phase calls.Phase, load Load) error {
+func (l *lifeDriver) run(ctx context.Context, phase crashplan.Phase, load Load) error {
 	speedUp, err := l.recorder.delayFlushes()
 	if err != nil {
 		return err
@@ -228,7 +229,7 @@ func (t *CrashTest) Record(ctx context.Context, first Load, next func(done int) 
 	defer release()
 	defer t.recorder.watch(ctx)()
 	l := t.life
-	if err := l.run(ctx, calls.Load, first); err != nil {
+	if err := l.run(ctx, crashplan.Load, first); err != nil {
 		return err
 	}
 	later := next(l.done)
@@ -262,30 +263,30 @@ const ReopeningOperations = 10
 
 func (t *CrashTest) recordLaterPhases(ctx context.Context, later Load) (err error) {
 	l := t.life
-	if isServing, err := t.recordRestart(ctx, calls.Recovery); !isServing {
+	if isServing, err := t.recordRestart(ctx, crashplan.Recovery); !isServing {
 		return err
 	}
-	if err := l.run(ctx, calls.LaterLoad, later); err != nil {
+	if err := l.run(ctx, crashplan.LaterLoad, later); err != nil {
 		return err
 	}
-	l.markEnd(calls.LaterLoad)
+	l.markEnd(crashplan.LaterLoad)
 	t.HasStopped, err = l.stop(ctx)
 	if !t.HasStopped || err != nil {
 		t.Omission = "the stop is not tested to its end: SIGTERM did not end the node in time"
 		return err
 	}
-	if isServing, err := t.recordRestart(ctx, calls.Reopening); !isServing {
+	if isServing, err := t.recordRestart(ctx, crashplan.Reopening); !isServing {
 		return err
 	}
 	clients := t.cycle.load.clients
 	acked := clients.Acked()
 	l.send(ctx, ReopeningOperations, 1, func(int) bool { return clients.Acked() == acked })
-	l.markEnd(calls.Reopening)
+	l.markEnd(crashplan.Reopening)
 	return nil
 }
 
 // recordRestart leaves a start that fails out of the history. The hook may be to blame, so the restarts of the points decide.
-func (t *CrashTest) recordRestart(ctx context.Context, phase calls.Phase) (isServing bool, err error) {
+func (t *CrashTest) recordRestart(ctx context.Context, phase crashplan.Phase) (isServing bool, err error) {
 	h := &t.cycle.rec.history
 	before := *h
 	problem := t.life.restart(ctx, phase, nil)

@@ -6,6 +6,7 @@ import (
 	"syscall"
 	"time"
 
+	"chaosctl/internal/runner/crashplan"
 	"chaosctl/internal/runner/cycle/calls"
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/sys/durable"
@@ -15,7 +16,7 @@ import (
 
 // Life has the phases and calls of a recording. It is empty in those of releases up to 0.6.0, which end with the first load.
 type Life struct {
-	Began map[calls.Phase]time.Duration
+	Began map[crashplan.Phase]time.Duration
 	Marks []Moment           // between the flushes, in the order of time
 	Calls []calls.Occurrence // that are worth a fault
 	Syncs []calls.Occurrence // they name the flushes of a drive
@@ -26,13 +27,13 @@ type Life struct {
 
 // Moment is a time of a recording at which the node can crash.
 type Moment struct {
-	calls.Call // that is about to run; it has no name at the end of a phase
-	At         time.Duration
-	Flush      int  // that it interrupts, or else the next one, from 0
-	IsMark     bool // it interrupts no flush
-	Events     int  // of the model before a mark
-	IsEnd      bool // of a phase
-	States     []durable.State
+	crashplan.Call // that is about to run; it has no name at the end of a phase
+	At             time.Duration
+	Flush          int  // that it interrupts, or else the next one, from 0
+	IsMark         bool // it interrupts no flush
+	Events         int  // of the model before a mark
+	IsEnd          bool // of a phase
+	States         []durable.State
 }
 
 // Fault returns the kind of fault that leaves a state.
@@ -40,7 +41,7 @@ func (m Moment) Fault(state durable.State) string {
 	switch {
 	case state != durable.Killed:
 		return schedule.CrashPointFault
-	case m.IsEnd && m.Phase == calls.Stop:
+	case m.IsEnd && m.Phase == crashplan.Stop:
 		return stopFault
 	}
 	return schedule.KillPointFault
@@ -64,9 +65,9 @@ func (r *Recording) Moments() (all []Moment) {
 // maxFlushLag is the time within which a sync explains a flush of the drive. ext4 also flushes by itself.
 const maxFlushLag = 100 * time.Millisecond
 
-func (r *Recording) callOf(flush int) calls.Call {
+func (r *Recording) callOf(flush int) crashplan.Call {
 	at := r.FlushTime(flush)
-	call := calls.Call{Phase: r.phaseAt(at)}
+	call := crashplan.Call{Phase: r.phaseAt(at)}
 	if r.IsModelled() {
 		call.Name = r.Model.Flushes[flush].Call
 		call.File = r.Model.Flushes[flush].File
@@ -80,16 +81,16 @@ func (r *Recording) callOf(flush int) calls.Call {
 	return call
 }
 
-func (r *Recording) phaseAt(at time.Duration) calls.Phase {
-	for _, phase := range []calls.Phase{calls.Reopening, calls.Stop, calls.LaterLoad, calls.Recovery} {
+func (r *Recording) phaseAt(at time.Duration) crashplan.Phase {
+	for _, phase := range []crashplan.Phase{crashplan.Reopening, crashplan.Stop, crashplan.LaterLoad, crashplan.Recovery} {
 		if began, ok := r.Began[phase]; ok && began <= at {
 			return phase
 		}
 	}
 	if at < r.Ready {
-		return calls.Start
+		return crashplan.Start
 	}
-	return calls.Load
+	return crashplan.Load
 }
 
 // until returns the history up to a time. It leaves out a kill or a stop that is under way.

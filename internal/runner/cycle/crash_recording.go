@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/runner/crashplan"
 	"chaosctl/internal/runner/cycle/calls"
 	"chaosctl/internal/runner/profiler"
 	"chaosctl/internal/sys/diskcalls"
@@ -158,7 +159,7 @@ func (t *CrashTest) chooseRecorder(ctx context.Context) (follow func(*exec.Cmd) 
 	}
 	t.life = &lifeDriver{
 		cycle: t.cycle, recorder: t.recorder, log: calls.NewLog(dir, t.Elapsed), reader: &crashReader{cycle: t.cycle},
-		elapsed: t.Elapsed, maxGrace: t.options.MaxGrace, began: map[calls.Phase]time.Duration{},
+		elapsed: t.Elapsed, maxGrace: t.options.MaxGrace, began: map[crashplan.Phase]time.Duration{},
 	}
 	if !programs.Has(ctx, diskcalls.Command) {
 		t.model.Blind("this executable cannot filter system calls")

@@ -7,10 +7,10 @@ import (
 	"fmt"
 	"slices"
 	"sync"
-	"syscall"
 	"time"
 
 	"chaosctl/internal/input/faultexpr"
+	"chaosctl/internal/runner/crashplan"
 	"chaosctl/internal/runner/cycle/calls"
 	"chaosctl/internal/runner/cycle/nodelog"
 	"chaosctl/internal/runner/schedule"
@@ -21,23 +21,11 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// Ending says how a node continues after an error.
-type Ending string
-
-// The endings. Each shows damage that the others can hide.
-const (
-	GoesOn  Ending = "goes on" // so it can acknowledge writes behind a damaged record; then it crashes
-	Stops   Ending = "stops"   // so it can save a spoiled state
-	Crashes Ending = "crashes" // before a later write repairs the damage
-)
-
 // Trial is a fault at a call that needs a node of its own, because no recording says how the node reacts.
 type Trial struct {
 	calls.Occurrence
-	IsKill    bool // in place of an error
+	crashplan.Fault
 	IsControl bool // the call succeeds, and only the ending follows
-	IsShort   bool // the write stores half of its bytes, and that of the rest fails
-	Ending    Ending
 	IsOnModel bool // the disk model can follow the node
 	CutsPower bool // at the crash of the ending; it needs IsOnModel
 
@@ -47,6 +35,9 @@ type Trial struct {
 	After    int           // operations with which the node goes on
 	AfterFor time.Duration // the time for those
 }
+
+// IsKill reports whether the node is killed at the call, in place of an error.
+func (t Trial) IsKill() bool { return t.Kind == crashplan.Kill }
 
 // ErrNotReached says that the node of a trial has not made the call.
 var ErrNotReached = errors.New("the node did not make the call again")
@@ -99,15 +90,19 @@ func (t *CrashTest) Try(ctx context.Context, trial Trial, beforeRestart func()) 
 
 func (r *trialRun) rule() diskcalls.Rule {
 	rule := diskcalls.Rule{Calls: []string{r.Name}, Files: filecall.Files{Pattern: filecall.AnyFile}, First: 1, IsShort: r.IsShort}
-	rule.When = r.life.log.Aim(r.Occurrence, r.IsShort, func() {
+	onHit := func() {
 		r.hitAt = r.life.elapsed()
 		r.logAtHit, _ = nodelog.Size(r.life.cycle.nodes.node(0)) // the kill reports a log that cannot be read
 		close(r.hit)
-	})
-	if r.IsKill {
+	}
+	rule.When = r.life.log.Aim(r.Occurrence, r.IsShort, onHit)
+	if r.Kind == crashplan.DiskFull {
+		rule.When = r.life.log.AimFrom(r.Occurrence, onHit)
+	}
+	if r.IsKill() {
 		rule.Delay = time.Hour
 	} else if !r.IsControl {
-		rule.Errno = syscall.EIO
+		rule.Errno = crashplan.Errno(r.Kind)
 	}
 	return rule
 }
@@ -132,7 +127,7 @@ func (r *trialRun) limit(ctx context.Context) (_ context.Context, stop func()) {
 	var watcher sync.WaitGroup
 	watcher.Go(func() {
 		defer cancel()
-		if wait.For(ctx, r.hit) && !r.IsKill {
+		if wait.For(ctx, r.hit) && !r.IsKill() {
 			wait.Sleep(ctx, reactionTime+r.AfterFor)
 		}
 	})
@@ -145,15 +140,15 @@ func (r *trialRun) limit(ctx context.Context) (_ context.Context, stop func()) {
 // reach reports whether the node has made the call. A stop needs no kill and no recovery before it.
 func (r *trialRun) reach(ctx context.Context) bool {
 	l := r.life
-	l.enter(calls.Load)
+	l.enter(crashplan.Load)
 	l.send(ctx, r.Before, r.Before, always)
 	isServing := true
 	switch r.Phase {
-	case calls.Stop, calls.Reopening:
+	case crashplan.Stop, crashplan.Reopening:
 		isClean, _ := l.stop(ctx) // the kill after it meets the same error
-		isServing = isClean && r.Phase == calls.Reopening && l.restart(ctx, r.Phase, r.hit) == ""
-	case calls.Recovery, calls.LaterLoad:
-		isServing = l.endLoad(ctx) == nil && l.restart(ctx, calls.Recovery, r.hit) == ""
+		isServing = isClean && r.Phase == crashplan.Reopening && l.restart(ctx, r.Phase, r.hit) == ""
+	case crashplan.Recovery, crashplan.LaterLoad:
+		isServing = l.endLoad(ctx) == nil && l.restart(ctx, crashplan.Recovery, r.hit) == ""
 	default:
 	}
 	if isServing {
@@ -168,9 +163,9 @@ func (r *trialRun) reach(ctx context.Context) bool {
 
 func (r *trialRun) end(ctx context.Context) (err error) {
 	switch r.Ending {
-	case GoesOn:
+	case crashplan.GoesOn:
 		r.life.send(ctx, r.After, batchPerClient*r.life.cycle.plan.settings.clients(), always)
-	case Stops:
+	case crashplan.Stops:
 		_, err = r.life.stop(ctx)
 	default:
 	}
@@ -181,14 +176,14 @@ func (r *trialRun) end(ctx context.Context) (err error) {
 func (r *trialRun) history(hits diskcalls.Hits) (history.History, error) {
 	t := r.test
 	t.History = t.cycle.rec.history
-	if r.IsKill && r.Phase == calls.Stop { // the kill has interrupted the stop
+	if r.IsKill() && r.Phase == crashplan.Stop { // the kill has interrupted the stop
 		t.History.FaultWindows = nil
 	}
 	now := t.Elapsed()
 	h := t.until(now)
 	wasKilled := len(h.Exits) < len(t.History.Exits) // until has left out the exit that no window explains yet
-	if !r.IsKill && !r.IsControl {
-		w := r.errorWindow(hits)
+	if !r.IsKill() && !r.IsControl {
+		w := r.errorWindow(hits, now)
 		h.FaultWindows = append(h.FaultWindows, w)
 		slices.SortStableFunc(h.FaultWindows, func(a, b history.FaultWindow) int { return cmp.Compare(a.InjectStarted, b.InjectStarted) })
 	}
@@ -200,16 +195,16 @@ func (r *trialRun) history(hits diskcalls.Hits) (history.History, error) {
 			return h, err
 		}
 	}
-	if wasKilled || r.IsKill || len(h.FaultWindows) == 0 {
+	if wasKilled || r.IsKill() || len(h.FaultWindows) == 0 {
 		addCrash(&h, schedule.KillPointFault, now, false, "")
 	}
 	return h, nil
 }
 
-// errorWindow returns the evidence that the fault disk_error would have.
-func (r *trialRun) errorWindow(hits diskcalls.Hits) history.FaultWindow {
+// errorWindow returns the evidence that the fault disk_error or disk_full would have. A full disk lasts until now.
+func (r *trialRun) errorWindow(hits diskcalls.Hits, now time.Duration) history.FaultWindow {
 	w := history.FaultWindow{
-		Fault: fmt.Sprintf("%s(call=%s,file=%s,count=1)", schedule.ErrorPointFault, r.Name, faultexpr.Quote(r.File)),
+		Fault: fmt.Sprintf("%s(call=%s,file=%s,count=1)", r.Kind, r.Name, faultexpr.Quote(r.File)),
 		Nodes: []int{0}, DiskFailed: true, Effective: true, Facts: map[string]int64{history.OperationsAffected: int64(hits.Affected)},
 	}
 	for _, call := range hits.Calls {
@@ -219,6 +214,10 @@ func (r *trialRun) errorWindow(hits diskcalls.Hits) history.FaultWindow {
 	w.InjectStarted = min(r.hitAt, w.Calls[0].At)
 	w.ActiveFrom = w.InjectStarted
 	w.HealStarted = w.Calls[len(w.Calls)-1].At
+	if r.Kind == crashplan.DiskFull {
+		w.Fault = r.Kind + "(call=write)"
+		w.HealStarted = now
+	}
 	w.Healed = w.HealStarted
 	if r.Name == filecall.Read || r.IsLookup {
 		w.Facts[history.ReadsFail] = 1

@@ -187,13 +187,14 @@ const (
 	CrashPointFault = "power_cut" // its points include those of KillPointFault
 	KillPointFault  = "kill"
 	ErrorPointFault = "disk_error"
+	FullPointFault  = "disk_full"
 )
 
 func (s Schedule) checkCrashPoints(nodes int) error {
 	faults := s.Faults()
-	hasPoints := len(faults) == 1 && slices.Contains([]string{CrashPointFault, KillPointFault, ErrorPointFault}, faults[0].Spec.Name)
+	hasPoints := len(faults) == 1 && slices.Contains([]string{CrashPointFault, KillPointFault, ErrorPointFault, FullPointFault}, faults[0].Spec.Name)
 	if s.CrashPoints > 0 && (!hasPoints || s.IsTimed() || nodes != 1) {
-		return s.problem("crash_points needs one node and one power cut, kill or disk error without times, " +
+		return s.problem("crash_points needs one node and one power cut, kill, disk error or full disk without times, " +
 			"as in power_cut(torn=true) with(nodes=1,crash_points=30s)")
 	}
 	return nil

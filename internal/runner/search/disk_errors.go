@@ -6,16 +6,8 @@ import (
 
 	"chaosctl/faults/fault"
 	"chaosctl/internal/metrics/profile"
+	"chaosctl/internal/runner/crashplan"
 	"chaosctl/internal/sys/filecall"
-)
-
-// sequel says how a node continues after a disk error.
-type sequel int
-
-const (
-	crashes sequel = iota // it shows what the error has left on the disk
-	stops                 // it may save a state that the error has spoiled in memory
-	goesOn                // later work may build on that state
 )
 
 // failingNodes returns all replicas in the first of three tries, because healthy peers would repair the damage of one.
@@ -26,17 +18,16 @@ func failingNodes(m *move, role string) []int {
 	return m.victims(role)
 }
 
-// followError lets the tries of a target take turns at the sequels. Five turns give each sequel to each of two, three or four variants.
-// The node first acknowledges new changes, because many bugs lose only those.
+// followError lets the tries of a target take turns at the endings. The node first acknowledges new changes, because many bugs lose
+// only those.
 func followError(m *move, nodes []int) {
-	turns := []sequel{crashes, stops, crashes, goesOn, stops}
-	turn := turns[m.target.tries%len(turns)]
+	turn := crashplan.EndingOfTry(m.target.tries)
 	ending, ok := m.crash()
-	if stop := cleanStop(m); turn == stops && stop != nil {
+	if stop := cleanStop(m); turn == crashplan.Stops && stop != nil {
 		ending = stop.first()
 		nodes = nodes[:1]
 	}
-	if ok && turn != goesOn {
+	if ok && turn != crashplan.GoesOn {
 		m.awaitRecovery()
 		m.put(m.maybeRestarted(m.aimed(ending, nodeSet(nodes))), m.between(0.02, 0.2))
 	}

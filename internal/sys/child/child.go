@@ -42,6 +42,8 @@ type Options struct {
 	DataDir string
 	// TempDir holds the TMPDIR of a Marked child. The default is that of this process.
 	TempDir string
+	// Isolate gives a Marked child namespaces. It may be nil.
+	Isolate func(*syscall.SysProcAttr)
 	// Temporary are absolute paths of a Sandboxed or Marked child. They are removed if this process is killed.
 	Temporary []string
 	// Files are inherited from descriptor 3 on. The child must keep them from its own commands.

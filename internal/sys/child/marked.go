@@ -34,6 +34,9 @@ func startMarked(cmd *exec.Cmd, o Options) (process, error) {
 	}
 	cmd.Env = append(cmd.Env, "TMPDIR="+tempDir)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGKILL}
+	if o.Isolate != nil {
+		o.Isolate(cmd.SysProcAttr)
+	}
 	tied, err := startTied(cmd)
 	if err != nil {
 		return nil, err

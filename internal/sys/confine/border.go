@@ -2,6 +2,7 @@
 //
 // A seccomp filter shows each call to this process before it runs. A Border decides about it, so that a stopped change has a name. Where
 // the kernel has Landlock, that also stops a removal, creation or truncation whose path another thread replaces meanwhile.
+// The same filter withholds signals for other processes, and names the servers that a command talks to.
 // This guards against accidents, and not against hostile programs.
 package confine
 
@@ -22,6 +23,15 @@ type Border struct {
 	Protected string
 	// IsProtected recognizes a file of that folder under another name.
 	IsProtected func(*unix.Stat_t) bool
+	// Overlay may be nil. What it discards is writable, even in the protected folder.
+	Overlay Overlay
+}
+
+// Overlay stands between commands and the host's files.
+type Overlay interface {
+	Discards(path string) bool
+	// Reveal precedes the use of a socket or a named pipe.
+	Reveal(path string)
 }
 
 // Violation is a call that was stopped.
@@ -58,7 +68,7 @@ const semaphores = "/dev/shm/sem."
 
 func (b Border) permits(a *filecall.Access, t filecall.Target) bool {
 	switch {
-	case t.Path == "", isStream(a, t):
+	case t.Path == "", isStream(a, t), b.Overlay != nil && b.Overlay.Discards(t.Path):
 		return true
 	case Contains(b.Protected, t.Path), t.Exists && b.IsProtected(&t.Stat):
 		return false

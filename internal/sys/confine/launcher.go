@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"runtime"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -45,7 +46,7 @@ func Launcher() cluster.Program {
 	return cluster.Program{Name: launcherName, Main: func(_ context.Context, writable []string, in io.Reader, out io.Writer) error {
 		runtime.LockOSThread()                               // Landlock restricts one thread
 		signal.Notify(make(chan os.Signal, 1), os.Interrupt) // commands must not inherit that a background job ignores it
-		if err := errors.Join(restrictThread(writable), unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)); err != nil {
+		if err := errors.Join(restrictThread(writable), dropInheritance(), unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)); err != nil {
 			return err
 		}
 		group := &syscall.SysProcAttr{Setpgid: true}
@@ -66,6 +67,17 @@ func Launcher() cluster.Program {
 			}
 		}
 	}}
+}
+
+// dropInheritance keeps two things from the commands of this thread: the capabilities for an overlay, and open files that lead below it.
+func dropInheritance() error {
+	descriptors, err := os.ReadDir("/proc/self/fd")
+	for _, entry := range descriptors {
+		if fd, _ := strconv.Atoi(entry.Name()); fd > unix.Stderr {
+			unix.CloseOnExec(fd)
+		}
+	}
+	return errors.Join(err, unix.Prctl(unix.PR_CAP_AMBIENT, unix.PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0))
 }
 
 // openTerminal gives this session a terminal that discards its output, so that /dev/tty works.
@@ -131,6 +143,7 @@ func start(c Command, group *syscall.SysProcAttr, output *os.File) (pid int, err
 	}
 	defer input.Close()
 	err = os.Chdir(c.Dir)
+	defer os.Chdir("/") //nolint:errcheck // it only frees the mount
 	for _, variable := range c.Env {
 		if folders, isPath := strings.CutPrefix(variable, "PATH="); isPath {
 			err = errors.Join(err, os.Setenv("PATH", folders))

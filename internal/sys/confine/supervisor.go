@@ -4,6 +4,7 @@ import (
 	"encoding/gob"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"os/exec"
 	"slices"
@@ -19,7 +20,7 @@ import (
 	"chaosctl/internal/sys/seccomp"
 )
 
-// maxViolations bounds those that are kept of one command.
+// maxViolations bounds those that are kept of one command, and also its servers and signals.
 const maxViolations = 20
 
 // Hook decides about the calls that the border permits, one at a time. It does not see data for pipes and terminals.
@@ -34,14 +35,28 @@ type Supervisor struct {
 	replies  *gob.Decoder
 	stop     func()
 
-	mu         sync.Mutex // guards the fields below
-	hook       Hook       // nil between commands
-	violations []Violation
+	signalArguments map[int]int
+
+	mu       sync.Mutex // guards the fields below
+	hook     Hook       // nil between commands
+	contacts Contacts
+	created  map[string]bool // the paths of the command's own sockets
+}
+
+// Contacts are the attempts of a command to reach beyond its run.
+type Contacts struct {
+	Violations []Violation
+	Servers    []string // their addresses
+	Signals    []string // that were not sent
 }
 
 // New returns a supervisor, which must be closed. This executable must dispatch Launcher and diskcalls.Command.
 func New(border Border) (*Supervisor, error) {
-	cmd := exec.Command("/proc/self/exe", append([]string{launcherName}, border.Writable...)...)
+	writable := border.Writable
+	if border.Overlay != nil { // its mounts change, and Landlock's rules cannot
+		writable = []string{"/"}
+	}
+	cmd := exec.Command("/proc/self/exe", append([]string{launcherName}, writable...)...)
 	cmd.Stderr = os.Stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	in, err := cmd.StdinPipe()
@@ -53,7 +68,12 @@ func New(border Border) (*Supervisor, error) {
 		return nil, err
 	}
 	s := &Supervisor{border: border, decoder: filecall.NewDecoder("/"), launcher: cmd, requests: gob.NewEncoder(in), replies: gob.NewDecoder(out)}
-	s.stop, err = diskcalls.Supervise(cmd, s.decide)
+	s.signalArguments = signalArguments()
+	matches := []seccomp.Match{{Number: unix.SYS_CONNECT}, {Number: unix.SYS_SENDTO, Argument: addressArgument, AnyBit: math.MaxUint32}}
+	for number := range s.signalArguments {
+		matches = append(matches, seccomp.Match{Number: uint32(number)})
+	}
+	s.stop, err = diskcalls.Supervise(cmd, matches, s.decide)
 	return s, err
 }
 
@@ -71,9 +91,24 @@ func (s *Supervisor) decide(call seccomp.Call) seccomp.Decision {
 		_ = unix.Kill(call.PID, unix.SIGKILL) // it could not even exit
 		return s.refuse(Violation{Call: "a 32-bit program, whose calls chaosctl cannot read"})
 	}
+	if position, isSignal := s.signalArguments[call.Number]; isSignal {
+		stray := straySignal(call, unix.Signal(int32(call.Args[position])), s.launcher.Process.Pid)
+		s.contacts.Signals = withNew(s.contacts.Signals, stray)
+		return seccomp.Decision{Skips: stray != ""}
+	}
+	if call.Number == unix.SYS_CONNECT || call.Number == unix.SYS_SENDTO {
+		s.connect(peerOf(call))
+		return seccomp.Decision{}
+	}
 	a := s.decoder.Access(call.PID, call.Number, call.Args)
 	if v, isViolation := s.border.violation(&a); isViolation {
 		return s.refuse(v)
+	}
+	if call.Number == unix.SYS_BIND && a.Errno == 0 && len(a.Targets) > 0 && s.hook != nil {
+		s.created[a.Targets[0].Path] = true
+	}
+	if len(a.Targets) == 1 && a.Targets[0].Is(unix.S_IFIFO) && isStream(&a, a.Targets[0]) && !Contains(s.border.Protected, a.Targets[0].Path) {
+		s.reveal(a.Targets[0].Path)
 	}
 	storesNothing := len(a.Targets) == 1 && (a.Targets[0].Path == "" || isStream(&a, a.Targets[0]))
 	if a.Errno != 0 || storesNothing || s.hook == nil {
@@ -82,22 +117,42 @@ func (s *Supervisor) decide(call seccomp.Call) seccomp.Decision {
 	return s.hook(&a)
 }
 
+func (s *Supervisor) connect(p peer) {
+	s.reveal(p.path)
+	isOwn := func(path string) bool { return s.created[path] }
+	s.contacts.Servers = withNew(s.contacts.Servers, p.server(s.launcher.Process.Pid, isOwn))
+}
+
+func (s *Supervisor) reveal(path string) {
+	if s.border.Overlay != nil && path != "" {
+		s.border.Overlay.Reveal(path)
+	}
+}
+
+func withNew(all []string, text string) []string {
+	if text == "" || slices.Contains(all, text) || len(all) == maxViolations {
+		return all
+	}
+	return append(all, text)
+}
+
 func (s *Supervisor) refuse(v Violation) seccomp.Decision {
-	isKnown := slices.ContainsFunc(s.violations, func(other Violation) bool { return other.Path == v.Path })
-	if !isKnown && len(s.violations) < maxViolations {
-		s.violations = append(s.violations, v)
+	isKnown := slices.ContainsFunc(s.contacts.Violations, func(other Violation) bool { return other.Path == v.Path })
+	if !isKnown && len(s.contacts.Violations) < maxViolations {
+		s.contacts.Violations = append(s.contacts.Violations, v)
 	}
 	return seccomp.Decision{Errno: unix.EROFS}
 }
 
-// setHook returns the violations since its last call.
-func (s *Supervisor) setHook(hook Hook) []Violation {
+// setHook returns the contacts since its last call.
+func (s *Supervisor) setHook(hook Hook) Contacts {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.hook = hook
-	violations := s.violations
-	s.violations = nil
-	return violations
+	contacts := s.contacts
+	s.contacts = Contacts{}
+	s.created = map[string]bool{}
+	return contacts
 }
 
 // Job is a command with all processes that it starts.
@@ -113,9 +168,9 @@ type Job struct {
 
 // Result is the end of a job.
 type Result struct {
-	Status     syscall.WaitStatus
-	Output     []string // the last lines
-	Violations []Violation
+	Status syscall.WaitStatus
+	Output []string // the last lines
+	Contacts
 }
 
 // ErrStart means that the program of a command is missing or cannot run.
@@ -164,8 +219,7 @@ func (j *Job) Finish() (Result, error) {
 		case <-deadline:
 			return Result{}, errors.New("a process of the command does not end after SIGKILL")
 		case <-time.After(searchInterval):
-			all := procs.PIDsOf(procs.Trees([]int{j.launcher}))
-			procs.KillTrees(slices.DeleteFunc(all, func(pid int) bool { return pid == j.launcher })...)
+			procs.KillTrees(descendants(j.launcher)...)
 		}
 	}
 }

@@ -12,10 +12,10 @@ import (
 	"chaosctl/internal/sys/seccomp"
 )
 
-// Supervise starts a command, and asks a function about each of its calls that opens, changes or syncs a file anywhere. Unlike a Filter,
-// it has no directory and no rules. Those calls fail after stop, and after the end of this process.
-func Supervise(cmd *exec.Cmd, decide func(seccomp.Call) seccomp.Decision) (stop func(), err error) {
-	options := seccomp.Options{Matches: effectMatches(false), ReportsForeign: true}
+// Supervise starts a command, and asks a function about each of its calls that opens, changes or syncs a file anywhere. Others adds to
+// those. Unlike a Filter, it has no directory and no rules. The calls fail after stop, and after the end of this process.
+func Supervise(cmd *exec.Cmd, others []seccomp.Match, decide func(seccomp.Call) seccomp.Decision) (stop func(), err error) {
+	options := seccomp.Options{Matches: append(effectMatches(false), others...), ReportsForeign: true}
 	for _, c := range filecall.SystemCalls(filecall.Changes()...) {
 		options.Matches = append(options.Matches, seccomp.Match{Number: uint32(c.Number)})
 	}

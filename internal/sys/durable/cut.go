@@ -21,11 +21,12 @@ type State int
 
 // The states.
 const (
-	OnlySynced    State = iota // nothing survives without a sync
-	WithMetadata               // names and truncations survive, but no unsynced data
-	WithLastWrite              // as WithMetadata, and the file that changed last was written back before the others
-	Torn                       // the seed decides about the metadata, and about each sector and each append
-	Killed                     // all that was written survives, because only the process ends
+	OnlySynced     State = iota // nothing survives without a sync
+	WithMetadata                // names and truncations survive, but no unsynced data
+	WithLastWrite               // as WithMetadata, and the file that changed last was written back before the others
+	Torn                        // the seed decides about the metadata, and about each sector and each append
+	Killed                      // all that was written survives, because only the process ends
+	WithOverwrites              // data within the synced length of a file survives, but neither a new length nor other metadata
 )
 
 // Cut selects what survives.
@@ -89,7 +90,7 @@ func (m *Model) undo(cut Cut, paths map[identity][]string) (Loss, error) {
 		return Loss{}, nil
 	}
 	c := &cutter{Cut: cut, inodes: m.inodes, random: rand.New(rand.NewPCG(cut.Seed, 0)), paths: paths}
-	c.keepsMetadata = cut.State != OnlySynced && (cut.State != Torn || c.random.IntN(2) == 0)
+	c.keepsMetadata = cut.State != OnlySynced && cut.State != WithOverwrites && (cut.State != Torn || c.random.IntN(2) == 0)
 	attributes := map[*inode]Attributes{} // restoring the contents sets the times
 	for _, n := range m.inodes.open {
 		attributes[n] = attributesOf(n)
@@ -169,10 +170,21 @@ func (c *cutter) report(file string, kind history.FileChange, bytes int64, modif
 // listPaths follows no link. It leaves out what it cannot read, which a cut then does not change.
 func listPaths(inodes *inodeTable) map[identity][]string {
 	paths := map[identity][]string{}
-	_ = filepath.WalkDir(inodes.root(), func(path string, _ fs.DirEntry, err error) error {
+	add := func(path string) {
 		var stat unix.Stat_t
-		if err == nil && unix.Lstat(path, &stat) == nil {
+		if unix.Lstat(path, &stat) == nil {
 			paths[identityOf(&stat)] = append(paths[identityOf(&stat)], inodes.relative(path))
+		}
+	}
+	if inodes.touched != nil {
+		for _, path := range inodes.touched() {
+			add(path)
+		}
+		return paths
+	}
+	_ = filepath.WalkDir(inodes.root(), func(path string, _ fs.DirEntry, err error) error {
+		if err == nil {
+			add(path)
 		}
 		return nil
 	})

@@ -124,7 +124,8 @@ func pagesIn(size int64) int64 { return (size + pageSize - 1) / pageSize }
 type inodeTable struct {
 	finder    nodepath.Finder
 	open      map[identity]*inode
-	onDeleted func(identity) // may be nil; the number can be reused from then on
+	onDeleted func(identity)  // may be nil; the number can be reused from then on
+	touched   func() []string // nil for all paths
 }
 
 func newInodeTable(dir string) *inodeTable {

@@ -65,6 +65,13 @@ func New(dir string) *Model {
 	return m
 }
 
+// NewPartial is New for a large directory. A cut reads only the paths that a function returns, which must include all that has changed.
+func NewPartial(dir string, touched func() []string) *Model {
+	m := New(dir)
+	m.inodes.touched = touched
+	return m
+}
+
 // Observe calls a function for each "create", "rename", "unlink" and "truncate", with a path in the directory. It must not use the model.
 func (m *Model) Observe(observer func(operation, file string)) {
 	m.mu.Lock()

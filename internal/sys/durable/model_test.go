@@ -90,6 +90,28 @@ func TestCutsFollowTheRules(t *testing.T) {
 	}
 }
 
+func TestOverwritesCanSurviveWithoutTheNewLength(t *testing.T) {
+	for script, want := range map[string]string{
+		"truncate a 9000; write a 0 x": "a=x23", "append a 4; write a 1 y; append b 1": "a=1y3", "append a 4": "", "write a 0 x": "",
+	} {
+		n := newNode(t)
+		n.runUnseen("append a 123")
+		must(t, n.Record(func() time.Duration { return 0 }))
+		n.run(script)
+		recording := n.EndRecording()
+		last := len(recording.Flushes) - 1
+		got := ""
+		if slices.Contains(recording.Flushes[last].States, durable.WithOverwrites) {
+			_, err := recording.Load(n.dir, last, durable.Cut{State: durable.WithOverwrites})
+			must(t, err)
+			got = describe(t, n.dir)
+		}
+		if got != want {
+			t.Errorf("%s: got %q, want %q", script, got, want)
+		}
+	}
+}
+
 func TestUnexplainedChangesAreKeptAndNamed(t *testing.T) {
 	for _, test := range []struct{ installed, seen, unseen, want string }{
 		{"", "sync .", "append a 1", "a=1"},

@@ -1,6 +1,7 @@
 package durable
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"iter"
@@ -186,6 +187,7 @@ func (i *image) resize(size int64) {
 // states returns those that are worth a restart before the sync of an inode. The next flush shows what that sync writes.
 func (t *tree) states(syncing int) []State {
 	hasMetadata := false
+	hasOverwrites := false
 	files := 0
 	last := noInode
 	lastOrder := 0
@@ -196,6 +198,7 @@ func (t *tree) states(syncing int) []State {
 			continue
 		}
 		files++
+		hasOverwrites = hasOverwrites || i.hasGrownAndChanged()
 		if i.unsynced.order > lastOrder {
 			last = number
 			lastOrder = i.unsynced.order
@@ -214,7 +217,25 @@ func (t *tree) states(syncing int) []State {
 	if files > 0 {
 		states = append(states, Torn)
 	}
+	if hasOverwrites {
+		states = append(states, WithOverwrites)
+	}
 	return states
+}
+
+// hasGrownAndChanged reports whether one sync must cover both a longer file and other bytes within its former length. Those may be a
+// header that needs the new length.
+func (i *image) hasGrownAndChanged() bool {
+	u := i.unsynced
+	if i.size <= u.size || u.floor < u.size {
+		return false
+	}
+	for number, synced := range u.pages {
+		if number < pagesIn(u.size) && !bytes.Equal(pageBelow(u.size, number, synced), pageBelow(u.size, number, i.pages[number])) {
+			return true
+		}
+	}
+	return false
 }
 
 var errDamaged = errors.New("the recording is damaged")

@@ -65,6 +65,10 @@ func (c *cutter) undoWrites(n *inode, file *os.File, before unix.Stat_t) error {
 	if isTorn {
 		lost = c.tearSectors(lost)
 	}
+	if c.State == WithOverwrites && size == floor {
+		c.loss.SectorsKept += len(lost)
+		lost = nil
+	}
 	c.loss.SectorsLost += len(lost)
 	appended := before.Size - size
 	keepsAppend := isTorn && c.random.IntN(2) == 0

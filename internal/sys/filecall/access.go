@@ -187,11 +187,6 @@ func (a *Access) hasRenameFlag(flag uint64) bool {
 	return a.number == unix.SYS_RENAMEAT2 && a.call.args[4]&flag != 0
 }
 
-// Unlinks reports whether the call takes a name from its last target.
-func (a *Access) Unlinks() bool {
-	return a.Name == Unlink || a.Name == Rename && a.Targets[0].Path != a.Targets[1].Path && !a.hasRenameFlag(unix.RENAME_EXCHANGE)
-}
-
 func (a *Access) decodeCreation() {
 	switch a.number {
 	case unix.SYS_LINKAT:

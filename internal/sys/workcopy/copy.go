@@ -88,7 +88,7 @@ func (c *Copy) Changes() (map[string]Content, error) {
 		if c.isIntact(e, info) {
 			return nil
 		}
-		content, err := readContent(filepath.Join(c.Dir, name), info.Mode())
+		content, err := readOwn(filepath.Join(c.Dir, name), info.Mode())
 		if content != c.Content(name) {
 			changes[name] = content
 		}

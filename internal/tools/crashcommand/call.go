@@ -1,11 +1,8 @@
 package crashcommand
 
 import (
-	"cmp"
 	"fmt"
-	"slices"
 
-	"chaosctl/internal/sys/confine"
 	"chaosctl/internal/sys/filecall"
 )
 
@@ -23,14 +20,16 @@ type Call struct {
 	File  string `json:"file,omitempty"`
 	To    string `json:"to,omitempty"`    // of a rename or a link
 	Bytes int64  `json:"bytes,omitempty"` // of a write
-	Error string `json:"error,omitempty"` // from a full disk
+	Error string `json:"error,omitempty"` // from the fault
 	IsHit bool   `json:"hit,omitempty"`   // the fault came at this call
 
-	address  Address
-	inode    uint64
-	isInCopy bool // and not only in the temporary folder
-	syncs    bool
-	peak     int64 // the most blocks that the command has needed, with this call
+	address           Address
+	inode             uint64
+	isJudged          bool // one of its files is
+	syncs             bool
+	grows, overwrites bool  // its file
+	canFail           bool  // it syncs one file or folder
+	used              int64 // the blocks that the command has taken, with this call
 }
 
 // String returns the call for people.
@@ -44,34 +43,37 @@ func (c Call) String() string {
 	return c.Name + " of " + c.File
 }
 
-// callOf returns false unless an access changes or syncs the copy or the temporary folder. The address lacks its count.
-func callOf(a *filecall.Access, w *workspace) (Call, bool) {
-	c := Call{Name: a.Name, syncs: a.Name == filecall.Sync, address: Address{Call: a.Name}}
+// callOf returns false unless an access concerns a file that the sweep tracks. The address lacks its count.
+func callOf(a *filecall.Access, w *workspace) (c Call, isTracked bool) {
+	c = Call{Name: a.Name, syncs: a.Name == filecall.Sync, canFail: a.Kind == filecall.Syncs, address: Address{Call: a.Name}}
 	if a.Kind == filecall.SyncsAll {
 		c.File = "all files"
-		c.isInCopy = true
+		c.isJudged = true
 		return c, true
 	}
-	isOurs := func(t filecall.Target) bool { return w.nameOf(t.Path) != "" }
-	if a.Name == "" || a.Name == filecall.Open || !slices.ContainsFunc(a.Targets, isOurs) {
-		return c, false
-	}
 	for i, t := range a.Targets {
-		name := cmp.Or(w.nameOf(t.Path), w.original(t.Path))
+		name, role := w.locate(t.Path)
 		if i == 0 {
 			c.File = name
 			c.inode = t.Stat.Ino
 		} else {
 			c.To = name
 		}
-		c.isInCopy = c.isInCopy || confine.Contains(w.copy.Dir, t.Path)
-		if w.copy.Has(name) {
+		isTracked = isTracked || role != untracked
+		c.isJudged = c.isJudged || role == judged
+		if role == judged && w.hasOld(name) {
 			c.address.File = name
 		}
 	}
-	if a.Name == filecall.Write {
-		c.Bytes = a.Written().Length
+	if a.Name == filecall.Write && isTracked {
+		span := a.Written()
+		c.Bytes = span.Length
 		c.syncs = a.Extent().IsSync
+		c.grows = span.Offset+span.Length > a.Targets[0].Stat.Size
+		c.overwrites = span.Offset < a.Targets[0].Stat.Size
 	}
-	return c, true
+	if a.Name == filecall.Truncate && isTracked {
+		c.grows = a.Length > a.Targets[0].Stat.Size
+	}
+	return c, isTracked && a.Name != ""
 }

@@ -14,39 +14,25 @@ const blockSize = 4096
 
 func blocksIn(size int64) int64 { return (size + blockSize - 1) / blockSize }
 
-// disk counts the blocks that a command takes and frees, on a disk that had some room at its start.
+// disk counts the blocks that a command takes, on a disk that had some room at its start and then stays full.
 //
-// With no room, "echo new >settings" works: the truncation frees the block that the write needs. If the new content needs two blocks,
-// the write stores 4096 bytes, and the next one fails. So only a call that needs more blocks than any before can be the first to fail.
+// A freed block does not come back: ext4 keeps it for root, and any other writer may take it. So with no room, "echo new >settings" leaves
+// an empty file. With room for one block and content for two, the write stores 4096 bytes, and the next one fails.
 type disk struct {
-	room       int64
-	used, peak int64
+	room, used int64
 }
 
 // take accounts for a call. The decision is the zero value if the call fits.
 func (d *disk) take(a *filecall.Access) (decision seccomp.Decision, err error) {
-	if len(a.Targets) == 0 {
-		return decision, nil
-	}
-	t := a.Targets[len(a.Targets)-1]
 	switch {
-	case a.Name == filecall.Write && a.PunchesHole():
-		d.used -= min(allocated(t), a.Written().Length/blockSize)
-	case a.Name == filecall.Write:
-		decision, err = d.write(a, t)
-	case a.Name == filecall.Truncate && a.Length < t.Stat.Size:
-		d.used -= max(0, allocated(t)-blocksIn(a.Length))
+	case a.Name == filecall.Write && !a.PunchesHole():
+		return d.write(a, a.Targets[0])
 	case a.Name == filecall.Mkdir && d.used >= d.room:
 		decision.Errno = unix.ENOSPC
 	case a.Name == filecall.Mkdir:
 		d.used++
-	case a.Unlinks() && t.Is(unix.S_IFDIR):
-		d.used--
-	case a.Unlinks() && t.Stat.Nlink == 1:
-		d.used -= allocated(t)
 	}
-	d.peak = max(d.peak, d.used)
-	return decision, err
+	return decision, nil
 }
 
 func allocated(t filecall.Target) int64 {

@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"chaosctl/internal/runner/crashplan"
 	"chaosctl/internal/sys/confine"
 	"chaosctl/internal/sys/durable"
 	"chaosctl/internal/sys/each"
@@ -37,9 +38,9 @@ type limits struct {
 // execution is one run of a command or a check. The hook owns its fields until the run has ended.
 type execution struct {
 	space  *workspace
-	point  Point           // without a fault for an undisturbed run
-	model  *durable.Model  // nil unless the power is cut
-	opened map[string]bool // nil unless the paths are needed
+	point  Point                     // without a fault for an undisturbed run
+	models map[string]*durable.Model // nil unless the disk loses data
+	opened map[string]bool           // nil unless the paths are needed
 
 	disk     disk
 	counts   map[Address]int
@@ -51,6 +52,8 @@ type execution struct {
 
 	confine.Result
 	calls        []Call
+	files        fileLog
+	created      map[string]bool // the names, also of folders and untracked files
 	lastCall     time.Time
 	exitedAt     time.Time
 	took         time.Duration
@@ -61,7 +64,7 @@ type execution struct {
 
 func newExecution(space *workspace, p Point) *execution {
 	x := &execution{
-		space: space, point: p, disk: disk{room: math.MaxInt64}, counts: map[Address]int{},
+		space: space, point: p, disk: disk{room: math.MaxInt64}, counts: map[Address]int{}, files: fileLog{}, created: map[string]bool{},
 		hits: make(chan int, 1), resumed: make(chan struct{}), ended: make(chan struct{}),
 	}
 	if p.Fault == DiskFull {
@@ -88,18 +91,28 @@ func (x *execution) decide(a *filecall.Access) (decision seccomp.Decision) {
 	if x.opened != nil {
 		x.opened[a.Opened()] = true
 	}
-	if c, isCall := callOf(a, x.space); isCall && !x.isFrozen.Load() {
+	if x.isFrozen.Load() && a.Name != "" {
+		return seccomp.Decision{Hold: x.ended, Errno: unix.EIO}
+	}
+	if errno := x.space.prepare(a); errno != 0 {
+		return seccomp.Decision{Errno: errno}
+	}
+	c, isTracked := callOf(a, x.space)
+	if createsName(a.Name) {
+		x.created[cmp.Or(c.To, c.File)] = true
+	}
+	if a.Name == filecall.Rename && x.space.splits(a.Targets[0].Path, a.Targets[1].Path) {
+		x.files.of(c.To).isSplit = true
+	}
+	if isTracked && c.Name == filecall.Open {
+		x.files.add(a, c, x.isHit)
+	} else if isTracked {
 		decision = x.inject(a, c)
 	}
 	if x.isFrozen.Load() && a.Name != "" {
 		return seccomp.Decision{Hold: x.ended, Errno: unix.EIO}
 	}
-	for _, t := range a.Targets {
-		x.space.copy.Touch(&t.Stat)
-	}
-	if x.model != nil {
-		x.model.Follow(a.Effect, true)
-	}
+	x.follow(a, decision.Errno != 0)
 	return decision
 }
 
@@ -109,18 +122,23 @@ func (x *execution) inject(a *filecall.Access, c Call) seccomp.Decision {
 		x.err = fmt.Errorf("a run makes more than %d calls that change files: give the command less work", maxCalls)
 		return seccomp.Decision{}
 	}
-	if c.isInCopy {
+	if c.isJudged || c.canFail { // a temporary file may be about to replace a judged one
 		x.counts[c.address]++
 		c.address.Nth = x.counts[c.address]
 	}
 	decision, err := x.disk.take(a)
 	x.err = cmp.Or(x.err, err)
-	c.peak = x.disk.peak
+	c.used = x.disk.used
+	isAimedAt := x.point.Fault != DiskFull && c.address == x.point.Address
+	if isAimedAt && x.point.Fault == DiskError && c.canFail {
+		decision.Errno = crashplan.Errno(DiskError)
+	}
 	c.Error = unix.ErrnoName(decision.Errno)
 	if decision.Result > 0 {
 		c.Error = fmt.Sprintf("only %d bytes fit", decision.Result)
 	}
-	c.IsHit = !x.isHit && (c.Error != "" || x.point.Fault != DiskFull && c.address == x.point.Address)
+	c.IsHit = !x.isHit && (c.Error != "" || isAimedAt && x.point.Fault != DiskError)
+	x.files.add(a, c, x.isHit)
 	x.calls = append(x.calls, c)
 	x.lastCall = time.Now()
 	decision.Skips = a.Kind == filecall.Syncs || a.Kind == filecall.SyncsAll // only the disk model loses data
@@ -155,11 +173,11 @@ func (x *execution) run(ctx context.Context, command confine.Command, l limits) 
 	if !wait.IsClosed(x.resumed) {
 		close(x.resumed)
 	}
-	x.Output = each.Map(x.Output, x.space.original)
+	x.Output = each.Map(x.Output, x.space.restore)
 	for i, v := range x.Violations {
-		x.Violations[i].Path = x.space.original(v.Path)
+		x.Violations[i].Path = x.space.restore(v.Path)
 	}
-	return cmp.Or(ctx.Err(), x.err)
+	return cmp.Or(ctx.Err(), x.err, x.space.finish(x.Violations))
 }
 
 // await returns when the job has ended, or must be killed.

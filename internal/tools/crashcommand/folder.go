@@ -16,7 +16,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/internal/sys/confine"
-	"chaosctl/internal/sys/workcopy"
 	"chaosctl/internal/tools/crashpoints"
 	"chaosctl/metrics"
 	"chaosctl/reports"
@@ -44,19 +43,15 @@ func Resolve(path string) string {
 	return filepath.Join(Resolve(filepath.Dir(path)), filepath.Base(path))
 }
 
-// Prepare checks the size of the user's folder, and creates that of the results. Out and id may be empty. Only out can lead into the
-// user's folder.
+// Prepare creates the folder of the results. Out and id may be empty. Only out can lead into the user's folder.
 func (t *Task) Prepare(out, id string) (err error) {
 	if out != "" {
 		out = filepath.Join(Resolve(out), runsFolder)
 	}
-	if _, err := workcopy.List(t.Source, out); err != nil {
-		return fmt.Errorf("cannot copy %s: %w; run the command in a folder with only the files that it needs", t.Source, err)
-	}
 	temporary := []string{Resolve(os.TempDir()), Resolve("/tmp"), Resolve("/var/tmp")}
 	i := slices.IndexFunc(temporary, func(dir string) bool { return !confine.Contains(t.Source, dir) && unix.Access(dir, unix.W_OK) == nil })
 	if i < 0 {
-		return fmt.Errorf("cannot copy %s: set TMPDIR to a folder outside it", t.Source)
+		return fmt.Errorf("cannot test in %s: set TMPDIR to a folder outside it", t.Source)
 	}
 	t.TempDir = temporary[i]
 	if out == "" {

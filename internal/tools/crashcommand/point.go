@@ -3,9 +3,7 @@ package crashcommand
 import (
 	"cmp"
 	"fmt"
-	"path/filepath"
 	"slices"
-	"strings"
 
 	"chaosctl/internal/sys/confine"
 	"chaosctl/internal/sys/durable"
@@ -33,7 +31,12 @@ type Point struct {
 	Ending       string          `json:"ending"` // of the command, such as "exit status 1"
 	HasSucceeded bool            `json:"succeeded"`
 	CheckEnding  string          `json:"check_ending,omitempty"`
+	RerunEnding  string          `json:"rerun_ending,omitempty"`
 	DurationMS   float64         `json:"duration_ms"`
+
+	Problems []Problem `json:"problems,omitempty"` // of a point that fails, the new ones first
+	IsKnown  bool      `json:"known,omitempty"`    // all its problems are, so it does not fail the sweep
+	Notes    []string  `json:"notes,omitempty"`
 
 	Damage      []Damage `json:"damage,omitempty"`
 	Unsynced    []string `json:"unsynced,omitempty"` // the files from which a power cut has taken something
@@ -41,8 +44,13 @@ type Point struct {
 	Calls       []Call   `json:"calls,omitempty"`
 	Output      []string `json:"output,omitempty"`
 	CheckOutput []string `json:"check_output,omitempty"`
+	RerunOutput []string `json:"rerun_output,omitempty"`
 
 	state          durable.State
+	states         []fileState
+	lost           map[string]string // the reasons, by the file that had the content
+	incomplete     []string          // new files
+	rerun          *rerun            // nil if the command has not run again
 	stopped        []confine.Violation
 	doubt          string // why it cannot pass
 	wasCutShort    bool   // chaosctl has killed it after a milder fault
@@ -60,6 +68,7 @@ func newPoint(c candidate, calls []Call) Point {
 		p.Keeps = map[durable.State]string{
 			durable.OnlySynced: "only what was synced", durable.WithMetadata: "names but no unsynced data",
 			durable.WithLastWrite: "the last write but no earlier one", durable.Torn: "some sectors",
+			durable.WithOverwrites: "overwritten data but no new length",
 		}[c.state]
 	}
 	return p
@@ -67,7 +76,7 @@ func newPoint(c candidate, calls []Call) Point {
 
 // FaultTitle returns the name of a fault for people.
 func FaultTitle(fault string) string {
-	return cmp.Or(map[string]string{CtrlC: "Ctrl-C", DiskFull: "full disk", PowerCut: "power cut"}[fault], fault)
+	return cmp.Or(map[string]string{CtrlC: "Ctrl-C", DiskFull: "full disk", DiskError: "failed sync", PowerCut: "power cut"}[fault], fault)
 }
 
 // Moment says when the fault came.
@@ -75,7 +84,7 @@ func (p Point) Moment() string {
 	text := fmt.Sprint("before the ", p.Call)
 	if p.IsEnd {
 		text = "after the command has ended"
-	} else if p.Fault == CtrlC || p.Fault == DiskFull {
+	} else if p.Fault != Kill && p.Fault != PowerCut {
 		text = fmt.Sprint("at the ", p.Call)
 	}
 	if p.Keeps != "" {
@@ -84,7 +93,7 @@ func (p Point) Moment() string {
 	return text
 }
 
-func (p *Point) observe(x *execution, loss durable.Loss) {
+func (p *Point) observe(x *execution, loss diskLoss) {
 	hit := slices.IndexFunc(x.calls, func(c Call) bool { return c.IsHit })
 	if hit >= 0 {
 		p.Call = x.calls[hit]
@@ -97,24 +106,9 @@ func (p *Point) observe(x *execution, loss durable.Loss) {
 	p.hasHung = x.hasHung
 	p.Output = x.Output
 	p.stopped = x.Violations
-	inCopy := func(files ...string) (names []string) {
-		for _, file := range files {
-			if path := filepath.Join(x.space.root, file); confine.Contains(x.space.copy.Dir, path) {
-				names = append(names, x.space.nameOf(path))
-			}
-		}
-		return names
-	}
-	for _, change := range loss.Changes {
-		p.Unsynced = append(p.Unsynced, inCopy(change.File)...)
-	}
-	slices.Sort(p.Unsynced)
-	p.Unsynced = slices.Compact(p.Unsynced)
-	p.TornAppends = inCopy(loss.TornAppends...)
-	p.doubt = loss.Blindness
-	if kept := inCopy(loss.Kept...); len(kept) > 0 {
-		p.doubt = "the disk model cannot explain or undo a change of " + someOf(kept)
-	}
+	p.Unsynced = loss.unsynced
+	p.TornAppends = loss.tornAppends
+	p.doubt = loss.doubt
 }
 
 func (p *Point) observeCheck(x *execution) {
@@ -123,48 +117,4 @@ func (p *Point) observeCheck(x *execution) {
 	p.hasFailedCheck = !x.hasSucceeded()
 	p.hasHungCheck = x.hasHung
 	p.stopped = append(p.stopped, x.Violations...)
-}
-
-// judge derives the verdict from the observations. It never blames the command for a stopped change or a time limit.
-func (p *Point) judge(v *versions) {
-	problem := p.problem(v)
-	p.Verdict = metrics.Inconclusive
-	switch {
-	case len(p.stopped) > 0:
-		p.Reason = stoppedReason(p.stopped)
-	case p.hasHungCheck:
-		p.Reason = "the check has " + p.CheckEnding + "; --timeout gives it more time"
-	case problem != "" && p.wasCutShort:
-		p.Reason = "the command went on after the fault until chaosctl killed it (see --timeout); then " + problem
-	case problem != "":
-		p.Verdict = metrics.Fail
-		p.Reason = problem
-	case p.doubt != "":
-		p.Reason = p.doubt
-	default:
-		p.Verdict = metrics.Pass
-		p.Reason = ""
-	}
-}
-
-// problem says how the rule is broken, or returns "".
-func (p *Point) problem(v *versions) string {
-	if p.hasFailedCheck {
-		text := "the check fails (" + p.CheckEnding + ")"
-		if p.HasSucceeded {
-			text = "the command reported success, and " + text
-		}
-		for _, line := range slices.Backward(p.CheckOutput) {
-			if line = strings.TrimSpace(line); line != "" {
-				return fmt.Sprintf("%s: %.200s", text, line)
-			}
-		}
-		return text
-	}
-	for _, d := range p.Damage {
-		if p.CheckEnding == "" && !d.IsNew && !v.varying[d.File] {
-			return d.String()
-		}
-	}
-	return ""
 }

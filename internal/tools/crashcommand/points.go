@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"chaosctl/internal/runner/crashplan"
 	"chaosctl/internal/sys/durable"
 	"chaosctl/internal/sys/filecall"
 )
@@ -33,23 +34,35 @@ func listPoints(calls []Call) (all []candidate) {
 		c.number = len(all) + 1
 		all = append(all, c)
 	}
-	cache := pageCache{unsynced: map[uint64]bool{}}
-	peak := int64(0)
+	cache := pageCache{unsynced: map[uint64]bool{}, grown: map[uint64]bool{}, overwritten: map[uint64]bool{}}
+	used := int64(0)
 	for i, c := range calls {
-		if c.isInCopy {
-			add(candidate{call: i, fault: CtrlC})
-			add(candidate{call: i, fault: Kill})
-			for _, state := range cache.newStates() {
-				add(candidate{call: i, fault: PowerCut, state: state})
+		for _, f := range crashplan.FaultsAt(crashplan.Command, crashplan.Call{Name: c.Name}) {
+			point := candidate{call: i, fault: f.Kind}
+			switch {
+			case f.Kind == DiskFull:
+				point.room = used
+				if f.IsShort {
+					point.room = (used + c.used) / 2
+				}
+				if c.used > used && (!f.IsShort || point.room > used) {
+					add(point)
+				}
+			case f.Kind == DiskError:
+				if c.canFail {
+					add(point)
+				}
+			case !c.isJudged:
+			case f.Kind == PowerCut:
+				for _, state := range cache.newStates() {
+					point.state = state
+					add(point)
+				}
+			default:
+				add(point)
 			}
 		}
-		if c.peak > peak {
-			add(candidate{call: i, fault: DiskFull, room: peak})
-		}
-		if c.peak > peak+1 { // a short write, which a careless program takes for a success
-			add(candidate{call: i, fault: DiskFull, room: (peak + c.peak) / 2})
-		}
-		peak = c.peak
+		used = c.used
 		cache.add(c)
 	}
 	cache.hasSynced = true // each state counts again, now that the command has reported success
@@ -62,15 +75,24 @@ func listPoints(calls []Call) (all []candidate) {
 // pageCache finds the states of the disk model that may differ from those at the call before, and from a kill.
 type pageCache struct {
 	unsynced               map[uint64]bool // by inode
+	grown, overwritten     map[uint64]bool // since their last sync
 	hasMapping             bool            // stores need no call
 	hasSynced, hasMetadata bool            // since the last states
 }
 
 func (p *pageCache) add(c Call) {
 	p.hasSynced = p.hasSynced || c.syncs
+	if c.overwrites && c.address.File != "" {
+		p.overwritten[c.inode] = true
+	}
+	if c.grows {
+		p.grown[c.inode] = true
+	}
 	switch c.Name {
 	case filecall.Sync:
 		delete(p.unsynced, c.inode)
+		delete(p.grown, c.inode)
+		delete(p.overwritten, c.inode)
 	case filecall.Write:
 		p.unsynced[c.inode] = true
 	case filecall.Map:
@@ -94,6 +116,12 @@ func (p *pageCache) newStates() (states []durable.State) {
 	if hasData {
 		states = append(states, durable.Torn)
 	}
+	for inode := range p.overwritten {
+		if p.grown[inode] {
+			states = append(states, durable.WithOverwrites)
+			break
+		}
+	}
 	p.hasSynced = false
 	p.hasMetadata = false
 	return states
@@ -109,9 +137,9 @@ func distinctFirst(points []candidate, calls []Call, suspects []Address) {
 	}
 	kinds := slices.Concat([]callKind{{}}, kindsOf(calls), []callKind{{}})
 	groups := map[kind][]*candidate{}
+	kindOf := func(p candidate) kind { return kind{kinds[p.call+1], kinds[p.call], p.fault, p.state} }
 	for i, p := range points {
-		k := kind{kinds[p.call+1], kinds[p.call], p.fault, p.state}
-		groups[k] = append(groups[k], &points[i])
+		groups[kindOf(p)] = append(groups[kindOf(p)], &points[i])
 	}
 	for _, group := range groups {
 		width := bits.Len(uint(max(0, len(group)-2)))
@@ -121,6 +149,10 @@ func distinctFirst(points []candidate, calls []Call, suspects []Address) {
 			}
 		}
 	}
+	callOf := func(p candidate) crashplan.Call {
+		return crashplan.Call{Name: kinds[p.call+1].name, File: kinds[p.call+1].pattern}
+	}
+	copy(points, crashplan.InTurns(points, callOf, kindOf))
 	slices.SortStableFunc(points, func(a, b candidate) int { return cmp.Compare(a.turn, b.turn) })
 }
 

@@ -8,7 +8,7 @@ import (
 )
 
 func TestDistinctCallsComeFirst(t *testing.T) {
-	calls := append(slices.Repeat([]Call{{Name: "write", File: "log", isInCopy: true}}, 10), Call{Name: "unlink", File: "log", isInCopy: true})
+	calls := append(slices.Repeat([]Call{{Name: "write", File: "log", isJudged: true}}, 10), Call{Name: "unlink", File: "log", isJudged: true})
 	calls[8].address.Nth = 9
 	points := slices.DeleteFunc(listPoints(calls), func(c candidate) bool { return c.fault != Kill })
 	distinctFirst(points, calls, []Address{{Nth: 9}})
@@ -16,7 +16,7 @@ func TestDistinctCallsComeFirst(t *testing.T) {
 	for _, p := range points {
 		order = append(order, p.call)
 	}
-	if want := []int{0, 1, 8, 9, 10, 5, 3, 7, 2, 6, 4}; !slices.Equal(order, want) {
+	if want := []int{0, 10, 1, 8, 9, 5, 3, 7, 2, 6, 4}; !slices.Equal(order, want) {
 		t.Errorf("got %v, want %v", order, want)
 	}
 }

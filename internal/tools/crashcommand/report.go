@@ -13,6 +13,9 @@ import (
 // maxListed bounds the lists of files in a report.
 const maxListed = 20
 
+// maxProblems bounds those that a point lists. Report.Problems has all.
+const maxProblems = 200
+
 // checkedPerUnreached is the number of points that make up for one whose call did not come again.
 const checkedPerUnreached = 4
 
@@ -28,18 +31,36 @@ type Report struct {
 	StartedAt  time.Time `json:"started_at"`
 	DurationMS float64   `json:"duration_ms"`
 
+	// Place is "overlay" or "copy". Results of 0.7.0 have none.
+	Place    string   `json:"place,omitempty"`
+	Reruns   bool     `json:"reruns,omitempty"`  // the command has run again after each fault
+	Servers  []string `json:"servers,omitempty"` // that the command has talked to
+	Signals  []string `json:"withheld_signals,omitempty"`
+	Problems []Tally  `json:"problems,omitempty"` // the new ones first
+
 	Stopped []confine.Violation `json:"stopped_changes,omitempty"`
 	Varying []string            `json:"varying_files,omitempty"`
-	Output  []string            `json:"output,omitempty"` // of the undisturbed run that has ended the sweep
+	Output  []string            `json:"output,omitempty"` // of an undisturbed run that has ended the sweep, or has not exited with 0
 
 	Calls        int     `json:"calls"`
 	NeededBytes  int64   `json:"needed_bytes"` // of free space
 	Total        int     `json:"crash_points"`
 	Checked      int     `json:"checked"`
 	Failed       int     `json:"failed"`
+	KnownFailed  int     `json:"known_failed,omitempty"` // further points, whose problems are all known
 	Unreached    int     `json:"unreached,omitempty"`
 	FirstFailure int     `json:"first_failure,omitempty"` // the number of a point with the mildest fault
 	Points       []Point `json:"points"`                  // the mildest fault first
+
+	isPartial bool // --fail-fast has left out points
+}
+
+// Tally is a problem with its points. Its reason is that of the first one, which has the mildest fault.
+type Tally struct {
+	Problem
+	Faults []string `json:"faults"`
+	Points int      `json:"points"`
+	First  int      `json:"first_point"`
 }
 
 func (r *Report) doubt(format string, args ...any) {
@@ -50,12 +71,10 @@ func (r *Report) note(format string, args ...any) {
 	r.Notes = append(r.Notes, fmt.Sprintf(format, args...))
 }
 
-func (r *Report) addStopped(all []confine.Violation) {
-	for _, v := range all {
-		if !slices.Contains(r.Stopped, v) && len(r.Stopped) < maxListed {
-			r.Stopped = append(r.Stopped, v)
-		}
-	}
+// withFew adds new values to a list of a report, up to its limit.
+func withFew[T comparable](all, values []T) []T {
+	all = withNew(all, values...)
+	return all[:min(len(all), maxListed)]
 }
 
 func (r *Report) skip(points int, took time.Duration, areRepetitions bool) {
@@ -73,10 +92,15 @@ func (r *Report) conclude() {
 	})
 	r.DurationMS = metrics.Milliseconds(time.Since(r.StartedAt))
 	r.Checked = len(r.Points)
-	r.Rule = "each file that existed must have its old or its new content"
+	r.Rule = "each file must be old, new or saved atomically, no content may get lost, and success means complete output"
 	if r.Check != "" {
 		r.Rule = "the check must pass: " + r.Check
 	}
+	if r.Reruns {
+		r.Rule += "; the next run must work"
+	}
+	r.tally()
+	r.noteContacts()
 	if r.Unreached*checkedPerUnreached > r.Checked {
 		r.doubt("%d points were not reached, because the command makes other calls in each run", r.Unreached)
 	} else if r.Unreached > 0 {
@@ -88,10 +112,19 @@ func (r *Report) conclude() {
 	counts := map[metrics.Verdict]int{}
 	for i := range r.Points {
 		p := &r.Points[i]
-		counts[p.Verdict]++
+		if p.IsKnown {
+			r.KnownFailed++
+		} else {
+			counts[p.Verdict]++
+		}
+		r.Notes = withFew(r.Notes, p.Notes)
+		p.Problems = p.Problems[:min(len(p.Problems), maxProblems)]
 		p.Damage = p.Damage[:min(len(p.Damage), maxListed)]
 		p.Unsynced = p.Unsynced[:min(len(p.Unsynced), maxListed)]
 		p.TornAppends = p.TornAppends[:min(len(p.TornAppends), maxListed)]
+	}
+	if r.isPartial && counts[metrics.Fail] == 0 {
+		r.doubt("--fail-fast has ended the sweep at a file that turned out to vary by itself")
 	}
 	switch r.Failed = counts[metrics.Fail]; {
 	case r.Failed > 0:
@@ -102,10 +135,65 @@ func (r *Report) conclude() {
 		r.Summary = r.Doubts[0]
 	case counts[metrics.Inconclusive] > 0:
 		r.Summary = fmt.Sprintf("%d of %d crash points could not be judged", counts[metrics.Inconclusive], r.Checked)
+	case r.KnownFailed > 0 && counts[metrics.Pass] == 0:
+		r.Summary = "each crash point has a known problem, so nothing else was tested; run other faults as well"
+	case r.KnownFailed > 0:
+		r.Verdict = metrics.Pass
+		r.Summary = fmt.Sprintf("%d of %d crash points checked, %d with known problems only", r.Checked, r.Total, r.KnownFailed)
 	default:
 		r.Verdict = metrics.Pass
 		r.Summary = fmt.Sprintf("%d of %d crash points checked, none fails", r.Checked, r.Total)
 	}
+}
+
+// tally counts the points of each problem. The points are in their final order.
+func (r *Report) tally() {
+	type key struct {
+		metrics.Signature
+		isKnown bool
+	}
+	positions := map[key]int{}
+	for _, p := range r.Points {
+		for _, problem := range p.Problems {
+			k := key{problem.Signature, problem.IsKnown}
+			if _, isListed := positions[k]; !isListed {
+				positions[k] = len(r.Problems)
+				r.Problems = append(r.Problems, Tally{Problem: problem, First: p.Number})
+			}
+			t := &r.Problems[positions[k]]
+			t.Points++
+			t.Faults = withNew(t.Faults, p.Fault)
+		}
+	}
+	known := slices.DeleteFunc(slices.Clone(r.Problems), func(t Tally) bool { return !t.IsKnown })
+	r.Problems = append(slices.DeleteFunc(r.Problems, func(t Tally) bool { return t.IsKnown }), known...)
+}
+
+func (r *Report) noteContacts() {
+	if len(r.Servers) > 0 {
+		r.note("%s", ServerWarning(r.Servers))
+	}
+	if len(r.Signals) > 0 {
+		r.note("chaosctl withheld signals for processes outside the run: %s", someOf(r.Signals))
+	}
+}
+
+// ServerWarning says that a command reaches beyond its files.
+func ServerWarning(servers []string) string {
+	return fmt.Sprintf("the command talks to the server at %s; what each run changes there stays, and is not judged", someOf(servers))
+}
+
+// weight ranks the points for an example. A known failure says more than a pass, and less than a doubt.
+func (p Point) weight() int {
+	switch {
+	case p.IsKnown:
+		return 1
+	case p.Verdict == metrics.Fail:
+		return 3
+	case p.Verdict != metrics.Pass:
+		return 2
+	}
+	return 0
 }
 
 // Example returns the first point with the worst verdict, of one fault or of all. It prefers one without a torn append, which not every
@@ -114,9 +202,9 @@ func (r *Report) Example(fault string) (example *Point) {
 	for i, p := range r.Points {
 		switch {
 		case fault != "" && p.Fault != fault:
-		case example == nil, metrics.Merge(example.Verdict, p.Verdict) != example.Verdict:
+		case example == nil, p.weight() > example.weight():
 			example = &r.Points[i]
-		case p.Verdict == example.Verdict && len(example.TornAppends) > 0 && len(p.TornAppends) == 0:
+		case p.weight() == example.weight() && len(example.TornAppends) > 0 && len(p.TornAppends) == 0:
 			example = &r.Points[i]
 		}
 	}
@@ -132,14 +220,14 @@ func someOf(names []string) string {
 	return strings.Join(names, ", ")
 }
 
-// Count returns the number of a fault's points with a verdict, and of all its points.
-func (r *Report) Count(fault string, v metrics.Verdict) (alike, all int) {
+// Count returns the number of a fault's points with the verdict of an example, and of all its points.
+func (r *Report) Count(example *Point) (alike, all int) {
 	for _, p := range r.Points {
-		if p.Fault != fault {
+		if p.Fault != example.Fault {
 			continue
 		}
 		all++
-		if p.Verdict == v {
+		if p.weight() == example.weight() {
 			alike++
 		}
 	}
@@ -148,8 +236,12 @@ func (r *Report) Count(fault string, v metrics.Verdict) (alike, all int) {
 
 // WhyUntried explains a fault without a point.
 func (r *Report) WhyUntried(fault string) string {
-	if fault == DiskFull && r.NeededBytes == 0 {
-		return "harmless: the command needs no more blocks than it frees"
+	switch {
+	case !slices.Contains(r.Faults, fault):
+	case fault == DiskFull && r.NeededBytes == 0:
+		return "no point: the command needs no new block"
+	case fault == DiskError && r.Checked+r.Unreached == r.Total && r.Total > 1:
+		return "no point: the command syncs no file"
 	}
 	return "not tried"
 }
@@ -157,7 +249,8 @@ func (r *Report) WhyUntried(fault string) string {
 // CompareWith says in the summary of a replay what has become of an earlier failure.
 func (r *Report) CompareWith(earlier *Report) {
 	isLeftOut := func(p Point) bool { return p.Verdict == metrics.Fail && !slices.Contains(r.Faults, p.Fault) }
-	isSameTest := r.Check == earlier.Check && r.TearsAppends == earlier.TearsAppends && !slices.ContainsFunc(earlier.Points, isLeftOut)
+	isSameTest := r.Check == earlier.Check && r.KnownFailed == 0 && slices.Equal(r.Ignored, earlier.Ignored) &&
+		r.TearsAppends == earlier.TearsAppends && !slices.ContainsFunc(earlier.Points, isLeftOut)
 	switch {
 	case earlier.Verdict != metrics.Fail:
 	case r.Verdict == metrics.Fail:

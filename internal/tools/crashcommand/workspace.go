@@ -3,93 +3,110 @@ package crashcommand
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
+	"syscall"
 
 	"chaosctl/internal/sys/confine"
+	"chaosctl/internal/sys/durable"
 	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/filetree"
+	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/workcopy"
 )
 
-// workspace has the folders of a command. Their paths are the same in each run, because programs store them.
+// changes has the contents that differ from the user's files, by name.
+type changes = map[string]workcopy.Content
+
+// place keeps the changes of a command from the user's files. It is an overlay or a copy. Its methods take the user's paths.
+type place interface {
+	// reset discards all changes.
+	reset() error
+	// current returns the path at which a command finds a file, and original the one at which the user's file can be read.
+	current(path string) string
+	original(path string) string
+	// usersPath reverses current. It returns false for a file outside the place.
+	usersPath(current string) (path string, isInside bool)
+	// adapt gives the paths in an argument or a variable their form for a command. restore reverses that in a message.
+	adapt(text string) string
+	restore(text string) string
+
+	// old returns the user's content, and changes all others that a function selects, by path.
+	old(path string) workcopy.Content
+	changes(isWanted func(path string) bool) (changes, error)
+	// newModels returns a disk model for each file system, by its top folder.
+	newModels() map[string]*durable.Model
+
+	// prepare precedes each change. It returns the error that only the user's file systems would give.
+	prepare(a *filecall.Access) syscall.Errno
+	// splits reports whether only the place has put two paths on different file systems.
+	splits(from, to string) bool
+	// finish follows each run. It returns errAdapted if the run was not like one on the user's files, and the next will be closer.
+	finish(stopped []confine.Violation) error
+}
+
+var errAdapted = errors.New("the overlay cannot show the files as they are; try --no-overlay")
+
+// workspace runs a command and its check in a place. Their paths are the same in each run, because programs store them.
 type workspace struct {
-	root        string // has all others, and loses power with them
-	mirror      string // stands for / in the path of the copy
-	temp, cache string
-	copy        *workcopy.Copy
-	supervisor  *confine.Supervisor
+	place
+	scope
+	supervisor *confine.Supervisor
 
 	command, check confine.Command
 }
 
 // newWorkspace takes over the temporary folder of this process.
-func newWorkspace(t Task) (*workspace, error) {
+func newWorkspace(t Task) (w *workspace, err error) {
 	root := os.TempDir()
-	w := &workspace{root: root, mirror: filepath.Join(root, "copy"), temp: filepath.Join(root, "tmp"), cache: filepath.Join(root, "cache")}
-	redirect := redirector(filepath.Join(w.mirror, t.Source), t.Source, cmp.Or(t.Alias, t.Source))
-	snapshot, err := workcopy.List(t.Source, filepath.Dir(t.Dir))
-	if err == nil {
-		err = snapshot.Load(redirect)
-	}
-	if err == nil {
-		w.copy, err = workcopy.NewCopy(snapshot, w.mirror)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("copy %s: %w", t.Source, err)
-	}
-	env := w.environment(each.Map(t.Env, redirect))
-	w.check = confine.Command{Args: []string{"/bin/sh", "-c", redirect(t.Check)}, Env: env, Dir: w.copy.Dir, Input: os.DevNull}
-	w.command = confine.Command{Args: each.Map(t.Command, redirect), Env: env, Dir: w.copy.Dir, Input: os.DevNull}
+	input := os.DevNull
 	if len(t.Input) > 0 {
-		w.command.Input = filepath.Join(root, inputFile)
-		if err := os.WriteFile(w.command.Input, t.Input, 0o400); err != nil {
+		input = filepath.Join(root, inputFile)
+		if err := os.WriteFile(input, t.Input, 0o400); err != nil {
 			return nil, err
 		}
 	}
-	writable := []string{w.copy.Dir, w.temp, w.cache}
-	for _, path := range t.Allowed {
-		writable = append(writable, path, filepath.Join(w.mirror, path))
+	script := stopAtFailedLine(t.Check)
+	w = &workspace{scope: scope{project: t.Source, allowed: t.Allowed}}
+	if home := variable(t.Env, "HOME"); filepath.IsAbs(home) && Resolve(home) != "/" {
+		w.home = Resolve(home)
 	}
-	w.supervisor, err = confine.New(confine.Border{Writable: writable, Protected: t.Source, IsProtected: snapshot.HasInode})
+	setUp := w.useOverlay
+	if t.needsCopy() {
+		setUp = w.useCopy
+	}
+	border, own, err := setUp(t, root)
+	if err != nil {
+		return nil, err
+	}
+	w.ignored = each.Map(t.Ignored, w.patternOf)
+	env := withVariables(each.Map(t.Env, w.adapt), own)
+	dir := w.current(t.Source)
+	w.check = confine.Command{Args: []string{"/bin/sh", "-c", w.adapt(script)}, Env: env, Dir: dir, Input: os.DevNull}
+	w.command = confine.Command{Args: each.Map(t.Command, w.adapt), Env: env, Dir: dir, Input: input}
+	w.supervisor, err = confine.New(border)
 	return w, err
 }
 
-// redirector returns a function that replaces the paths of a folder in a text. For /src/app, it changes --out=/src/app/x and
-// sqlite:////src/app/db, but neither /src/app2 nor /old/src/app.
-func redirector(to string, from ...string) func(string) string {
-	endsInName := regexp.MustCompile(`[\pL\pN_.~})-]$`)
-	beginsInName := regexp.MustCompile(`^[\pL\pN_.~+@-]`)
-	return func(text string) string {
-		var result strings.Builder
-		for at := 0; at < len(text); {
-			i := slices.IndexFunc(from, func(path string) bool {
-				rest, isPath := strings.CutPrefix(text[at:], path)
-				return isPath && !endsInName.MatchString(text[:at]) && !beginsInName.MatchString(rest)
-			})
-			if i >= 0 {
-				result.WriteString(to)
-				at += len(from[i])
-			} else {
-				result.WriteByte(text[at])
-				at++
-			}
+func variable(env []string, name string) string {
+	for _, entry := range env {
+		if value, isIt := strings.CutPrefix(entry, name+"="); isIt {
+			return value
 		}
-		return result.String()
 	}
+	return ""
 }
 
-func (w *workspace) environment(user []string) []string {
-	own := []string{
-		"PWD=" + w.copy.Dir, "TMPDIR=" + w.temp, "TMP=" + w.temp, "TEMP=" + w.temp, "XDG_CACHE_HOME=" + w.cache,
-		// npm, Python and the tools of Go keep caches elsewhere.
-		"npm_config_cache=" + filepath.Join(w.cache, "npm"), "npm_config_update_notifier=false",
-		"PYTHONDONTWRITEBYTECODE=1", "TEST_TELEMETRY_DIR=" + filepath.Join(w.cache, "go-telemetry"),
-	}
+const cacheVariable = "XDG_CACHE_HOME"
+
+func tempVariables(dir string) []string {
+	return []string{"TMPDIR=" + dir, "TMP=" + dir, "TEMP=" + dir}
+}
+
+// withVariables also turns off two side jobs of runtimes, whose calls would take the points of the command's own.
+func withVariables(user, own []string) []string {
+	own = append(own, "PYTHONDONTWRITEBYTECODE=1", "npm_config_update_notifier=false")
 	user = slices.DeleteFunc(user, func(variable string) bool {
 		name, _, _ := strings.Cut(variable, "=")
 		return name == SucceededVariable || slices.ContainsFunc(own, func(other string) bool { return strings.HasPrefix(other, name+"=") })
@@ -97,33 +114,51 @@ func (w *workspace) environment(user []string) []string {
 	return slices.Clip(append(user, own...))
 }
 
-// reset also empties the cache, with which a later run could skip its work.
-func (w *workspace) reset() error {
-	if parent := filepath.Dir(w.copy.Dir); Resolve(parent) != parent { // a restore must not follow a link
-		return errors.New("the command has replaced a folder above its copy")
+// locate returns the name and the role of a path that a command uses.
+func (w *workspace) locate(current string) (string, role) {
+	path, isInside := w.usersPath(current)
+	if !isInside {
+		return w.restore(current), untracked
 	}
-	err := w.copy.Restore()
-	for _, dir := range []string{w.temp, w.cache} {
-		err = errors.Join(err, filetree.Remove(dir), os.Mkdir(dir, 0o700))
-	}
-	if err != nil {
-		return fmt.Errorf("restore the copy: %w", err)
-	}
-	return nil
+	return w.nameOf(path), w.roleOf(path)
 }
 
-// nameOf returns the name of a path in the copy or in the temporary folder, or "".
-func (w *workspace) nameOf(path string) string {
-	switch {
-	case path == w.copy.Dir:
-		return "."
-	case confine.Contains(w.copy.Dir, path):
-		return strings.TrimPrefix(path, w.copy.Dir+"/")
-	case confine.Contains(w.temp, path):
-		return "$TMPDIR" + strings.TrimPrefix(path, w.temp)
-	}
-	return ""
+func (w *workspace) currentPath(name string) string { return w.current(w.pathOf(name)) }
+
+func (w *workspace) oldContent(name string) workcopy.Content { return w.old(w.pathOf(name)) }
+
+// hasOld reports whether the user has a file or a link with a name. It reads no content.
+func (w *workspace) hasOld(name string) bool {
+	info, err := os.Lstat(w.original(w.pathOf(name)))
+	return err == nil && !info.IsDir()
 }
 
-// original gives the paths in a text their usual form.
-func (w *workspace) original(text string) string { return strings.ReplaceAll(text, w.mirror+"/", "/") }
+// judgedChanges leaves out the caches within the project. Only a second run judges them.
+func (w *workspace) judgedChanges() (changes, error) {
+	isCache := map[string]bool{}
+	byPath, err := w.changes(func(path string) bool { return w.roleOf(path) == judged && !w.isInCache(filepath.Dir(path), isCache) })
+	byName := changes{}
+	for path, content := range byPath {
+		byName[w.nameOf(path)] = content
+	}
+	return byName, err
+}
+
+// isInCache goes by the tag of https://bford.info/cachedir, as in Cargo's target. Virtual environments have it too, but are no caches.
+func (w *workspace) isInCache(dir string, known map[string]bool) bool {
+	if dir == w.project || !confine.Contains(w.project, dir) {
+		return false
+	}
+	if _, isKnown := known[dir]; !isKnown {
+		has := func(name string) bool {
+			return exists(w.current(filepath.Join(dir, name))) || exists(w.original(filepath.Join(dir, name)))
+		}
+		known[dir] = cmp.Or(filepath.Base(dir) == "__pycache__", has("CACHEDIR.TAG") && !has("pyvenv.cfg"), w.isInCache(filepath.Dir(dir), known))
+	}
+	return known[dir]
+}
+
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
+}

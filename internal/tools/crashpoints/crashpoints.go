@@ -8,6 +8,7 @@ import (
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/crashplan"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/sys/nodedisk"
@@ -36,6 +37,8 @@ type Task struct {
 	IncludeStart bool            `json:"include_start,omitempty"`
 	TearsAppends bool            `json:"tears_appends,omitempty"`
 	Errors       bool            `json:"errors,omitempty"` // each distinct call also fails once
+	// FullDisk adds to Errors. Stored tasks of 0.7.0 lack it, so their points keep their numbers.
+	FullDisk bool `json:"full_disk,omitempty"`
 	// For is how long the recording may wait for rare operations. With 0, it has the writes of the campaign, and all flushes are checked.
 	For time.Duration `json:"for_ns,omitempty"`
 
@@ -53,7 +56,7 @@ func (t Task) Course() runner.Course {
 	options := schedule.Options{CrashPoints: schedule.AllCrashPoints, Record: t.For, IncludeStart: t.IncludeStart, Errors: t.Errors}
 	return runner.Course{
 		Faults: []string{cut + " " + options.String()}, First: 1, Cycles: 1, Parallel: 1, FailFast: t.Campaign.FailFast,
-		Sweep: &runner.Sweep{Folder: t.Dir, IsRepeat: t.IsRepeat, Point: t.Point},
+		Sweep: &runner.Sweep{Folder: t.Dir, IsRepeat: t.IsRepeat, Point: t.Point, FullDisk: t.FullDisk},
 	}
 }
 
@@ -61,12 +64,13 @@ func (t Task) Course() runner.Course {
 func taskOf(c runner.Campaign, r *cycle.Runner, number int) Task {
 	s := r.Schedule
 	t := Task{Campaign: c, For: s.RecordingTime(), IncludeStart: s.IncludeStart, TearsAppends: s.Faults()[0].Param("torn") == "appends"}
-	t.Errors = s.Errors || s.Faults()[0].Spec.Name == schedule.ErrorPointFault
+	t.Errors = s.Errors || crashplan.Errno(s.Faults()[0].Spec.Name) != 0
 	t.Campaign.Settings = r.Settings
 	if s.CrashPoints == schedule.AllCrashPoints {
 		number-- // the first cycle has the seed of its campaign, with which stored recordings were torn
 	}
 	t.Campaign.Seed += cycle.Seed(number) << 32
+	t.FullDisk = c.Sweep == nil || c.Sweep.FullDisk
 	if c.Sweep != nil {
 		t.Dir = c.Sweep.Folder
 		t.IsRepeat = c.Sweep.IsRepeat

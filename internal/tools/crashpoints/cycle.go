@@ -13,8 +13,8 @@ import (
 	"chaosctl/faults/fault"
 	"chaosctl/internal/input/faultexpr"
 	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/crashplan"
 	"chaosctl/internal/runner/cycle"
-	"chaosctl/internal/runner/cycle/calls"
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/sys/durable"
 	"chaosctl/internal/sys/simdisk"
@@ -235,7 +235,7 @@ func (c *crashCycle) isUnwanted(p Point) bool {
 	case p.Fault == schedule.CrashPointFault:
 		return kind != p.Fault || p.IsTorn && c.fault.Param("torn") == "false"
 	default:
-		return kind == schedule.ErrorPointFault && kind != p.Fault
+		return crashplan.Errno(kind) != 0 && kind != p.Fault
 	}
 }
 
@@ -316,7 +316,7 @@ func (c *crashCycle) add(p Point, crash cycle.Crash) {
 func (c *crashCycle) evidence(p Point) []int {
 	rank := map[bool]int{true: 1}
 	return []int{
-		rank[p.Acknowledged > 0], rank[p.Fault == c.fault.Spec.Name], rank[p.trial != nil && p.trial.CutsPower], rank[p.Phase == calls.Load],
+		rank[p.Acknowledged > 0], rank[p.Fault == c.fault.Spec.Name], rank[p.trial != nil && p.trial.CutsPower], rank[p.Phase == crashplan.Load],
 		p.Acknowledged, p.Number,
 	}
 }

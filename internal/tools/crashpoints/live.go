@@ -32,7 +32,8 @@ type liveChecker struct {
 // reaction is the part of a trial that matters if its node exits at once, or never makes the call.
 type reaction struct {
 	calls.Occurrence
-	isKill, isShort, cutsPower bool
+	kind               string
+	isShort, cutsPower bool
 }
 
 // maxFailedStarts ends the trials of a node that needs the drive, or cannot have the filter.
@@ -40,7 +41,7 @@ const maxFailedStarts = 2
 
 func (l *liveChecker) check(ctx context.Context, p Point) (cycle.Crash, error) {
 	t := *p.trial
-	key := reaction{t.Occurrence, t.IsKill, t.IsShort, t.CutsPower}
+	key := reaction{t.Occurrence, t.Kind, t.IsShort, t.CutsPower}
 	if err := l.skips[key]; err != nil {
 		return cycle.Crash{}, err
 	}
@@ -53,7 +54,7 @@ func (l *liveChecker) check(ctx context.Context, p Point) (cycle.Crash, error) {
 	} else if crash.HasExited {
 		l.skips[key] = errRedundant
 	}
-	if err == nil && crash.Verdict == metrics.Fail && !t.IsKill {
+	if err == nil && crash.Verdict == metrics.Fail && !t.IsKill() {
 		return l.blame(ctx, t, crash), nil
 	}
 	return crash, err

@@ -4,32 +4,16 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"chaosctl/internal/runner/cycle/calls"
+	"chaosctl/internal/runner/crashplan"
 	"chaosctl/internal/sys/durable"
-	"chaosctl/internal/sys/each"
 )
 
-// byDistinctCall gives each distinct call of each phase a point before any gets a second, and each state of a call before any repeats.
-// So the one rename of a recovery comes as early as the first of 5,000 syncs of the log.
-//
-// A call begins with the states that mix old and new. They are the least like those of the calls around it.
+// byDistinctCall begins each call with the states that mix old and new. They are the least like those of the calls around it.
 func byDistinctCall(points []Point) []Point {
-	states := []durable.State{durable.WithMetadata, durable.Torn, durable.WithLastWrite, durable.Killed, durable.OnlySynced}
-	type callState struct {
-		calls.Call
-		durable.State
-	}
+	states := []durable.State{durable.WithOverwrites, durable.WithMetadata, durable.Torn, durable.WithLastWrite, durable.Killed, durable.OnlySynced}
 	points = rareFirst(points)
 	slices.SortStableFunc(points, func(a, b Point) int { return slices.Index(states, a.state) - slices.Index(states, b.state) })
-	points = each.RoundRobin(points, func(p Point) callState { return callState{p.call(), p.state} })
-	return inTurnsOfCalls(points)
-}
-
-// inTurnsOfCalls ends each turn with the phases that resemble earlier ones. Most of their bugs also show there, with a shorter story.
-func inTurnsOfCalls(points []Point) []Point {
-	rank := map[calls.Phase]int{calls.Reopening: 1, calls.LaterLoad: 2}
-	slices.SortStableFunc(points, func(a, b Point) int { return rank[a.Phase] - rank[b.Phase] })
-	return each.RoundRobin(points, Point.call)
+	return crashplan.InTurns(points, Point.call, func(p Point) durable.State { return p.state })
 }
 
 // rareFirst puts the points first that are most likely to fail.

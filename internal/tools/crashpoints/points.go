@@ -6,7 +6,8 @@ import (
 	"sort"
 	"time"
 
-	"chaosctl/internal/runner/cycle/calls"
+	"chaosctl/internal/runner/crashplan"
+	"chaosctl/internal/sys/durable"
 )
 
 // Numbers of the flushes that are checked in a long recording, besides those of the start.
@@ -26,17 +27,23 @@ const (
 func (r recording) list(isSampled bool) []Point {
 	near := r.nearRare()
 	sample := r.sample(near)
-	flushes := map[calls.Call]int{}
+	flushes := map[crashplan.Call]int{}
+	growths := map[crashplan.Call]int{}
 	var points []Point
 	for _, m := range r.Moments() {
 		if !m.IsMark {
 			flushes[m.Call]++
 		}
 		isEarly := r.hasPhases() && flushes[m.Call] <= flushesPerCall && len(flushes) <= maxFlushes
-		if isSampled && !sample[m.Flush] && !m.IsMark && m.Phase != calls.Start && !isEarly {
-			continue
-		}
+		isSelected := !isSampled || sample[m.Flush] || m.IsMark || m.Phase == crashplan.Start || isEarly
 		for _, state := range m.States {
+			// A file may grow at one of a thousand flushes, which is as good as a distinct call.
+			isRare := state == durable.WithOverwrites && growths[m.Call] < flushesPerCall && len(growths) <= maxFlushes
+			if isRare {
+				growths[m.Call]++
+			} else if !isSelected {
+				continue
+			}
 			p := pointAt(m, state)
 			p.Number = len(points) + 1
 			p.Near = near[m.Flush]
@@ -51,7 +58,7 @@ func (r recording) hasPhases() bool { return len(r.Began) > 0 }
 
 // ackedInLoad counts the acknowledged writes of the first load, whose length --writes sets.
 func (r recording) ackedInLoad() (count int) {
-	end, hasRecovery := r.Began[calls.Recovery]
+	end, hasRecovery := r.Began[crashplan.Recovery]
 	for _, op := range r.History.Acked() {
 		if !hasRecovery || op.Invoked < end {
 			count++

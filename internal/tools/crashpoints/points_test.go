@@ -8,7 +8,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"chaosctl/internal/runner/cycle"
+	"chaosctl/internal/runner/crashplan"
 	"chaosctl/internal/runner/cycle/calls"
 	"chaosctl/internal/sys/durable"
 	"chaosctl/internal/sys/simdisk/drive"
@@ -59,10 +59,10 @@ func TestEachDistinctCallComesFirst(t *testing.T) {
 		r.Model.Flushes = append(r.Model.Flushes, durable.Flush{At: at, Call: "sync", File: "wal", States: states})
 	}
 	r.Model.Flushes[3333].File = "manifest"
-	r.Began = map[calls.Phase]time.Duration{calls.Recovery: 4100, calls.LaterLoad: 4101, calls.Stop: 4990}
+	r.Began = map[crashplan.Phase]time.Duration{crashplan.Recovery: 4100, crashplan.LaterLoad: 4101, crashplan.Stop: 4990}
 	const distinct = 5
 	for seed := range uint64(20) {
-		seen := map[calls.Call]bool{}
+		seen := map[crashplan.Call]bool{}
 		for _, p := range drawPoints(r.list(true), seed)[:1+distinct] {
 			seen[p.call()] = true
 		}
@@ -76,8 +76,8 @@ func TestEndingsRespectTheFaultsThatAreLeftOut(t *testing.T) {
 	var r recording
 	r.Model.Flushes = []durable.Flush{{}}
 	r.HasStopped = true
-	r.Calls = []calls.Occurrence{{Call: calls.Call{Phase: calls.Load, Name: "rename"}}}
-	for kind, ending := range map[string]cycle.Ending{"kill": cycle.GoesOn, "stop": cycle.Stops, "power_cut": cycle.Crashes} {
+	r.Calls = []calls.Occurrence{{Call: crashplan.Call{Phase: crashplan.Load, Name: "rename"}}}
+	for kind, ending := range map[string]crashplan.Ending{"kill": crashplan.GoesOn, "stop": crashplan.Stops, "power_cut": crashplan.Crashes} {
 		c := crashCycle{task: Task{Errors: true}, without: []string{kind}}
 		if got := c.chooseTrials(r); len(got) != 2 || got[0].Ending == ending || got[1].Ending == ending {
 			t.Errorf("without %s: got %v", kind, got)
@@ -91,10 +91,44 @@ func TestSlowNodeGetsEachEndingOfEachCall(t *testing.T) {
 	r.HasStopped = true
 	r.Ready = spareTrialTime / 2
 	for _, name := range []string{"write", "write", "write", "sync"} {
-		r.Calls = append(r.Calls, calls.Occurrence{Call: calls.Call{Phase: calls.Load, Name: name}})
+		r.Calls = append(r.Calls, calls.Occurrence{Call: crashplan.Call{Phase: crashplan.Load, Name: name}})
 	}
-	const kinds = 3 + 1 + 3 // one is the short write
-	if got := affordable(orderTrials(r.trials(Task{Errors: true})), spareTrialTime); len(got) != kinds+1 {
+	for i := range r.Calls {
+		r.Calls[i].Number = 1 + i%3
+	}
+	const kinds = 3 + 1 + 2 + 3 // one is the short write, and two have a full disk
+	if got := affordable(orderTrials(r.trials(Task{Errors: true, FullDisk: true})), spareTrialTime); len(got) != kinds+1 {
 		t.Errorf("got %v", got)
+	}
+}
+
+func TestStoredRecordingsKeepTheirNumbers(t *testing.T) {
+	var r recording
+	r.Model.Flushes = []durable.Flush{{}}
+	r.HasStopped = true
+	for _, name := range []string{"write", "sync"} {
+		r.Calls = append(r.Calls, calls.Occurrence{Call: crashplan.Call{Phase: crashplan.Load, Name: name}, Number: 1})
+	}
+	var got []string
+	for _, p := range r.trials(Task{Errors: true}) {
+		got = append(got, fmt.Sprint(p.Number, " ", p.Fault, " ", p.Call, " ", p.Ending, " ", p.IsShort))
+	}
+	want := []string{
+		"1 disk_error write goes on false", "2 disk_error write goes on true", "3 disk_error write stops false", "4 disk_error write crashes false",
+		"5 disk_error sync goes on false", "6 disk_error sync stops false", "7 disk_error sync crashes false",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestRareGrowthOfAFileComesEarly(t *testing.T) {
+	var r recording
+	for at := range time.Duration(5000) {
+		r.Model.Flushes = append(r.Model.Flushes, durable.Flush{At: at, Call: "sync", File: "db", States: []durable.State{durable.OnlySynced, durable.Torn}})
+	}
+	r.Model.Flushes[3333].States = append(r.Model.Flushes[3333].States, durable.WithOverwrites)
+	if p := drawPoints(r.list(true), 1)[1]; p.Flush != 3334 || p.Keeps != "overwrites" {
+		t.Errorf("got %v after the point at the end", p)
 	}
 }

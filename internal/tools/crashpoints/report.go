@@ -177,7 +177,7 @@ func (r *Report) concludeLive() (unjudged int) {
 func (r Report) liveFaults() string {
 	var faults []string
 	for _, p := range r.LivePoints {
-		faults = append(faults, "a "+strings.ReplaceAll(p.Fault, "_", " "))
+		faults = append(faults, "a "+faultWords(p.Fault))
 	}
 	slices.Sort(faults)
 	return strings.Join(slices.Compact(faults), " or ")

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"chaosctl/internal/input/faultexpr"
+	"chaosctl/internal/runner/crashplan"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/cycle/calls"
-	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/filecall"
 )
 
@@ -45,14 +45,14 @@ func (r recording) trials(t Task) (points []Point) {
 	}
 	slices.Sort(planner.invoked)
 	before := len(r.list(t.For > 0))
-	isSeen := map[calls.Call]bool{}
+	isSeen := map[crashplan.Call]bool{}
 	for _, o := range r.Calls {
 		isSeen[o.Call] = true
-		earlier := inSimilarPhase(o.Call)
-		if o.Phase == calls.Start || o.Number > 1 && earlier != o.Call && isSeen[earlier] {
+		earlier := o.InSimilarPhase()
+		if o.Phase == crashplan.Start || o.Number > 1 && earlier != o.Call && isSeen[earlier] {
 			continue
 		}
-		for _, trial := range planner.faultsAt(o) {
+		for _, trial := range planner.trialsAt(o) {
 			p := pointOf(trial)
 			p.Number = before + len(points) + 1
 			p.cost = planner.cost(trial)
@@ -62,42 +62,33 @@ func (r recording) trials(t Task) (points []Point) {
 	return points
 }
 
-// inSimilarPhase moves a call to the first phase with the same work.
-func inSimilarPhase(c calls.Call) calls.Call {
-	switch c.Phase {
-	case calls.LaterLoad:
-		c.Phase = calls.Load
-	case calls.Reopening:
-		c.Phase = calls.Recovery
-	default:
-	}
-	return c
-}
-
-func (p trialPlanner) faultsAt(o calls.Occurrence) (all []cycle.Trial) {
+func (p trialPlanner) trialsAt(o calls.Occurrence) (all []cycle.Trial) {
 	base := p.route(o)
-	if !p.IsModelled() && o.Name != filecall.Read && !o.IsLookup {
-		kill := base
-		kill.IsKill = true
-		all = append(all, kill)
-	}
-	for _, ending := range []cycle.Ending{cycle.GoesOn, cycle.Stops, cycle.Crashes} {
-		isPossible := (ending != cycle.GoesOn || o.Phase != calls.Stop) && (ending != cycle.Stops || p.HasStopped)
-		if !isPossible || !p.task.Errors {
+	for _, f := range crashplan.FaultsAt(crashplan.Node, o.Call) {
+		if !p.needsTrial(f, o) {
 			continue
 		}
 		t := base
-		t.Ending = ending
+		t.Fault = f
 		// A kill hides the loss of a failed sync. A power cut hides the removal of a file, and excuses all losses without synced.
-		needsCut := ending == cycle.GoesOn && o.Name == filecall.Sync && !p.task.Campaign.Guarantees.Unsynced
-		t.CutsPower = t.IsOnModel && (ending == cycle.Crashes || needsCut)
+		needsCut := f.Ending == crashplan.GoesOn && o.Name == filecall.Sync && !p.task.Campaign.Guarantees.Unsynced
+		t.CutsPower = t.IsOnModel && (f.Ending == crashplan.Crashes || needsCut)
 		all = append(all, t)
-		if o.Name == filecall.Write && ending != cycle.Crashes && (ending == cycle.GoesOn || o.Phase == calls.Stop) {
-			t.IsShort = true
-			all = append(all, t)
-		}
 	}
 	return all
+}
+
+// needsTrial is false for a fault that the recording has already, or that the task or the node rules out.
+func (p trialPlanner) needsTrial(f crashplan.Fault, o calls.Occurrence) bool {
+	switch {
+	case f.Kind == crashplan.PowerCut:
+		return false
+	case f.Kind == crashplan.Kill:
+		return !p.IsModelled()
+	case f.Kind == crashplan.DiskFull && (!p.task.FullDisk || o.Number > 1): // it stays full, and so meets the other variants too
+		return false
+	}
+	return p.task.Errors && (f.Ending != crashplan.Stops || p.HasStopped)
 }
 
 // route returns a trial with the load that leads to a call. After it, the node goes on until that call should have come again: a failed
@@ -105,20 +96,20 @@ func (p trialPlanner) faultsAt(o calls.Occurrence) (all []cycle.Trial) {
 func (p trialPlanner) route(o calls.Occurrence) cycle.Trial {
 	t := cycle.Trial{Occurrence: o, IsOnModel: p.IsModelled()}
 	began := p.Began[o.Phase]
-	first := p.operationsBefore(cmp.Or(p.Began[calls.Recovery], p.FlushTime(p.FlushCount()-1)))
+	first := p.operationsBefore(cmp.Or(p.Began[crashplan.Recovery], p.FlushTime(p.FlushCount()-1)))
 	period := 0
-	if o.Phase != calls.Load {
+	if o.Phase != crashplan.Load {
 		t.Before = min(first, max(p.task.Campaign.Writes, slack*p.operationsBefore(p.lastNewCall(o.File))))
 	}
-	if o.Phase == calls.Load || o.Phase == calls.LaterLoad {
+	if o.Phase == crashplan.Load || o.Phase == crashplan.LaterLoad {
 		inPhase := first
-		if o.Phase == calls.LaterLoad {
+		if o.Phase == crashplan.LaterLoad {
 			inPhase = len(p.invoked) - first
 		}
 		period = inPhase / max(1, o.Total)
 		t.Within = slack*(p.operationsBefore(o.At)-p.operationsBefore(began)+period) + t.Before + minAfter
 	}
-	if o.Phase == calls.Reopening {
+	if o.Phase == crashplan.Reopening {
 		t.Within = cycle.ReopeningOperations
 	}
 	t.Patience = slack*(o.At-began) + minPatience
@@ -130,7 +121,7 @@ func (p trialPlanner) route(o calls.Occurrence) cycle.Trial {
 // lastNewCall returns when the first load had shown each kind of call on some files. A shorter load would leave no such files behind.
 func (p trialPlanner) lastNewCall(file string) (at time.Duration) {
 	for _, o := range p.Calls {
-		if o.Phase == calls.Load && o.File == file && o.Number == 1 {
+		if o.Phase == crashplan.Load && o.File == file && o.Number == 1 {
 			at = o.At
 		}
 	}
@@ -153,11 +144,11 @@ func (p trialPlanner) timeOf(operations int) time.Duration {
 // cost estimates the time of a trial, which starts the node at least twice.
 func (p trialPlanner) cost(t cycle.Trial) time.Duration {
 	start := p.Ready
-	if recovered, ok := p.Began[calls.LaterLoad]; ok { // the first start includes the planning of a long workload
-		start = min(start, recovered-p.Began[calls.Recovery])
+	if recovered, ok := p.Began[crashplan.LaterLoad]; ok { // the first start includes the planning of a long workload
+		start = min(start, recovered-p.Began[crashplan.Recovery])
 	}
 	cost := 2*start + p.timeOf(t.Before) + t.At - p.Began[t.Phase]
-	if t.Ending == cycle.GoesOn {
+	if t.Ending == crashplan.GoesOn {
 		cost += p.timeOf(t.After)
 	}
 	return cost
@@ -165,22 +156,18 @@ func (p trialPlanner) cost(t cycle.Trial) time.Duration {
 
 // trialKind is shared by the trials that differ only in their variant.
 type trialKind struct {
-	calls.Call
-	cycle.Ending
-	isShort bool
+	crashplan.Call
+	crashplan.Fault
 }
 
-func kindOf(p Point) trialKind { return trialKind{p.call(), p.Ending, p.IsShort} }
+func kindOf(p Point) trialKind { return trialKind{p.call(), p.trial.Fault} }
 
-// orderTrials gives each distinct call a trial before any gets a second. Within a call, the variants and the endings take turns.
-func orderTrials(points []Point) []Point {
-	points = each.RoundRobin(points, kindOf)
-	return inTurnsOfCalls(points)
-}
+// orderTrials lets the variants and the endings of each call take turns.
+func orderTrials(points []Point) []Point { return crashplan.InTurns(points, Point.call, kindOf) }
 
 // Weights of drawTrials.
 const (
-	goesOnWeight = 4 // only that ending lets damage spread
+	goesOnWeight = 4 // only that ending lets damage spread, on a disk that works again
 	shortWeight  = 3 // the error of a short write is mostly handled like any other, and leaves more behind
 )
 
@@ -191,7 +178,7 @@ func drawTrials(points []Point, seed uint64) []Point {
 	delays := map[int]float64{}
 	for _, p := range points {
 		delays[p.Number] = random.ExpFloat64() * p.cost.Seconds()
-		if p.Ending == cycle.GoesOn {
+		if p.Ending == crashplan.GoesOn && p.Fault == crashplan.DiskError {
 			delays[p.Number] /= goesOnWeight
 		}
 		if p.IsShort {
@@ -199,7 +186,7 @@ func drawTrials(points []Point, seed uint64) []Point {
 		}
 	}
 	slices.SortFunc(points, func(a, b Point) int { return cmp.Compare(delays[a.Number], delays[b.Number]) })
-	return each.RoundRobin(points, func(p Point) calls.Call { return inSimilarPhase(p.call()) })
+	return crashplan.InTurns(points, func(p Point) crashplan.Call { return p.call().InSimilarPhase() }, func(Point) bool { return true })
 }
 
 // affordable returns those of some ordered trials that fit into the time for a whole sweep.

@@ -23,7 +23,8 @@ def sync(path: str) -> None:
 
 def write(path: str, data: bytes, mode: str = "wb", is_synced: bool = True) -> None:
     with open(path, mode, 0) as file:
-        file.write(data)
+        while data:
+            data = data[file.write(data):]
         if is_synced:
             os.fsync(file.fileno())
 

@@ -1,5 +1,6 @@
 """phases.py PORT BUG: a journal that is rewritten at each restart, at a stop, and after every third write."""
 
+import errno
 import json
 import os
 import signal
@@ -18,6 +19,8 @@ def encode(key: str, value: str) -> bytes:
 def write_all(fd: int, data: bytes) -> None:
     while data:
         data = data[os.write(fd, data):]
+        if bug == "ignores-count":
+            return
 
 
 def read_journal() -> dict[str, str]:
@@ -61,7 +64,9 @@ class Store:
             self.rows[key] = value
             if len(self.rows) % 3 == 0:
                 self.compact()
-        except OSError:
+        except OSError as error:
+            if error.errno == errno.ENOSPC and bug == "frees-space":
+                os.ftruncate(self.fd, 0)
             self.has_failed = True
             return False
         return True

@@ -36,7 +36,9 @@ def rotate():
 
 def store(key, value):
     record = json.dumps({key: value}).encode() + b"\n"
-    os.write(log, b"%08x" % zlib.crc32(record) + record)
+    record = b"%08x" % zlib.crc32(record) + record
+    while record:
+        record = record[os.write(log, record):]
     os.fsync(log)
     rows[key] = value
     if len(rows) % 300 == 0:

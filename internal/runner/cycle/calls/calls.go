@@ -11,34 +11,13 @@ import (
 	"math/bits"
 	"time"
 
+	"chaosctl/internal/runner/crashplan"
 	"chaosctl/internal/sys/filecall"
 )
 
-// Phase is a part of the life of a node.
-type Phase string
-
-// The phases, in their order.
-const (
-	Start     Phase = "start" // on an empty directory
-	Load      Phase = "load"
-	Recovery  Phase = "recovery" // after a kill, until the node can be read
-	LaterLoad Phase = "later load"
-	Stop      Phase = "stop"
-	Reopening Phase = "reopening" // the start after that stop, and its first write
-)
-
-// Call is a distinct call.
-type Call struct {
-	Phase Phase
-	Name  string // as in filecall
-	File  string // a filecall.Pattern
-	// IsLookup sets apart an open that changes nothing, and a read while a client reads. They would hide the reads of a compaction.
-	IsLookup bool
-}
-
 // Occurrence is one of the system calls behind a Call.
 type Occurrence struct {
-	Call
+	crashplan.Call
 	Variant string // that it was the first to have; empty if there is none
 	Number  int    // from 1
 	Total   int    // of the Call; only Log.Firsts sets it

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"chaosctl/internal/runner/crashplan"
 	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/nodepath"
 	"chaosctl/internal/sys/seccomp"
@@ -23,13 +24,13 @@ type Log struct {
 	clock func() time.Duration
 
 	mu       sync.Mutex // guards the fields below
-	phase    Phase
+	phase    crashplan.Phase
 	decoder  *filecall.Decoder // of the newest run
 	textLogs filecall.TextLogs
 	files    map[string]*file // by path
 	changed  map[string]bool  // the patterns of the files that the node has changed
-	counts   map[Call]int
-	variants map[Call][]string
+	counts   map[crashplan.Call]int
+	variants map[crashplan.Call][]string
 	firsts   []Occurrence
 	syncs    []Occurrence
 }
@@ -41,7 +42,7 @@ type file struct {
 
 // sighting is a system call that the log has not counted yet.
 type sighting struct {
-	Call
+	crashplan.Call
 	system   filecall.Call
 	size     int64
 	variants []string
@@ -50,8 +51,8 @@ type sighting struct {
 // NewLog returns a log for the files in a directory.
 func NewLog(dir string, clock func() time.Duration) *Log {
 	return &Log{
-		dir: dir, clock: clock, phase: Start,
-		files: map[string]*file{}, changed: map[string]bool{}, counts: map[Call]int{}, variants: map[Call][]string{},
+		dir: dir, clock: clock, phase: crashplan.Start,
+		files: map[string]*file{}, changed: map[string]bool{}, counts: map[crashplan.Call]int{}, variants: map[crashplan.Call][]string{},
 	}
 }
 
@@ -63,7 +64,7 @@ func (l *Log) BeginRun() {
 }
 
 // Enter begins a phase.
-func (l *Log) Enter(p Phase) {
+func (l *Log) Enter(p crashplan.Phase) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if p != l.phase {
@@ -121,7 +122,7 @@ func (l *Log) decode(raw seccomp.Call) (s sighting, ok bool) {
 		}
 	}
 	f := l.fileAt(c.Paths[0])
-	s = sighting{Call: Call{Phase: l.phase, Name: c.Name, File: f.pattern}, system: c}
+	s = sighting{Call: crashplan.Call{Phase: l.phase, Name: c.Name, File: f.pattern}, system: c}
 	if !l.changed[f.pattern] {
 		s.File = filecall.AnyFile
 	}
@@ -168,7 +169,7 @@ func (l *Log) Syncs() []Occurrence {
 }
 
 // Aim returns a diskcalls.Rule.When that selects an occurrence of another run, once. With isShort, that is a write which stores half
-// of its bytes, and the write of the other half is selected too. The function onHit runs before the last selected call.
+// of its bytes. The write of the other half is selected too, if the node makes it. The function onHit runs before the first selected call.
 func (l *Log) Aim(wanted Occurrence, isShort bool, onHit func()) func(seccomp.Call) bool {
 	var halved *sighting
 	isOver := false
@@ -181,17 +182,45 @@ func (l *Log) Aim(wanted Occurrence, isShort bool, onHit func()) func(seccomp.Ca
 			return false
 		case halved != nil:
 			isOver = s.system.Paths[0] == halved.system.Paths[0]
-			if !isOver || s.size != halved.size-halved.size/2 {
-				return false
-			}
-		case s.Call != wanted.Call || !slices.Contains(s.variants, wanted.Variant):
+			return isOver && s.size == halved.size-halved.size/2
+		case !s.is(wanted):
 			return false
 		case isShort:
 			halved = &s
-			return true
+		default:
+			isOver = true
 		}
-		isOver = true
 		onHit()
 		return true
 	}
+}
+
+// AimFrom is Aim for a disk that stays full. From the occurrence on, it selects each write that makes a file longer.
+func (l *Log) AimFrom(wanted Occurrence, onHit func()) func(seccomp.Call) bool {
+	isFull := false
+	onHit = sync.OnceFunc(onHit)
+	return func(raw seccomp.Call) bool {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		s, ok := l.decode(raw)
+		isFull = isFull || ok && s.is(wanted)
+		if !ok || !isFull || !s.grows() {
+			return false
+		}
+		onHit()
+		return true
+	}
+}
+
+func (s sighting) is(wanted Occurrence) bool {
+	return s.Call == wanted.Call && slices.Contains(s.variants, wanted.Variant)
+}
+
+func (s sighting) grows() bool {
+	span, ok := s.system.Span()
+	if !ok {
+		span, ok = s.system.Reservation()
+	}
+	info, err := os.Stat(s.system.Paths[0])
+	return ok && err == nil && span.Length > 0 && (span.IsAppend || span.Offset+span.Length > info.Size())
 }

@@ -1,0 +1,148 @@
+package confine
+
+import (
+	"encoding/binary"
+	"encoding/hex"
+	"fmt"
+	"net"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"chaosctl/internal/sys/filecall"
+	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/sys/seccomp"
+)
+
+// addressArgument is the position of the address in sendto. It is null for a connected socket.
+const addressArgument = 4
+
+// peer is the address of a connection or a datagram. It has a path, an abstract name or a port, or else nothing.
+type peer struct {
+	path, abstract string
+	internet       netip.AddrPort
+}
+
+func peerOf(call seccomp.Call) (p peer) {
+	const familySize = 2
+	at := 1
+	if call.Number == unix.SYS_SENDTO {
+		at = addressArgument
+	}
+	address := filecall.ReadMemory(call.PID, call.Args[at], int(min(uint32(call.Args[at+1]), unix.SizeofSockaddrUnix)))
+	if len(address) <= familySize {
+		return p
+	}
+	rest := address[familySize:]
+	switch family := binary.NativeEndian.Uint16(address); {
+	case family == unix.AF_UNIX && rest[0] == 0:
+		p.abstract = "@" + strings.TrimRight(string(rest[1:]), "\x00")
+	case family == unix.AF_UNIX:
+		path := unix.ByteSliceToString(rest)
+		if !filepath.IsAbs(path) {
+			path = fmt.Sprintf("/proc/%d/cwd/%s", call.PID, path)
+		}
+		if t, err := filecall.Resolve(call.PID, path, true); err == nil && t.Is(unix.S_IFSOCK) {
+			p.path = t.Path
+		}
+	case family == unix.AF_INET && len(rest) >= 6:
+		p.internet = netip.AddrPortFrom(netip.AddrFrom4([4]byte(rest[2:])), binary.BigEndian.Uint16(rest))
+	case family == unix.AF_INET6 && len(rest) >= 22:
+		p.internet = netip.AddrPortFrom(netip.AddrFrom16([16]byte(rest[6:])).Unmap(), binary.BigEndian.Uint16(rest))
+	}
+	return p
+}
+
+// isLookupOrLog reports whether the C library uses the peer by itself: for the names of hosts and users, or for the system's log.
+func (p peer) isLookupOrLog() bool {
+	const dnsPort = 53
+	if p.internet.IsValid() {
+		return p.internet.Port() == dnsPort || p.internet.Port() == 0
+	}
+	folders := []string{"/run/nscd", "/run/systemd/userdb", "/run/systemd/resolve", "/run/systemd/journal", "/var/lib/sss", "/dev/log"}
+	return slices.ContainsFunc(folders, func(dir string) bool { return Contains(dir, p.path) })
+}
+
+// server names the peer if it is a server outside the run. It returns "" if the run has started that server, or if none listens.
+func (p peer) server(launcher int, isOwnPath func(string) bool) string {
+	var sockets []string
+	name := p.abstract
+	switch address := p.internet.Addr(); {
+	case p.isLookupOrLog(), p == peer{}, p.path != "" && isOwnPath(p.path):
+		return ""
+	case p.path != "":
+		return p.path
+	case p.abstract != "":
+		sockets = abstractSockets(p.abstract)
+	case !address.IsLoopback() && !address.IsUnspecified():
+		return p.internet.String()
+	default:
+		name = p.internet.String()
+		sockets = listeningSockets(p.internet)
+	}
+	if len(sockets) == 0 || slices.ContainsFunc(descendants(launcher), func(pid int) bool { return hasSocket(pid, sockets) }) {
+		return ""
+	}
+	return name
+}
+
+// socketTable returns the rows of a table in /proc/net that have a number of fields.
+func socketTable(name string, fields int) (rows [][]string) {
+	text, _ := procs.ReadFile("/proc/net/" + name) // a kernel may lack IPv6
+	for line := range strings.Lines(text) {
+		if row := strings.Fields(line); len(row) >= fields {
+			rows = append(rows, row)
+		}
+	}
+	return rows
+}
+
+// abstractSockets returns inodes.
+func abstractSockets(name string) (inodes []string) {
+	const inode, path = 6, 7
+	for _, row := range socketTable("unix", path+1) {
+		if strings.TrimRight(strings.Join(row[path:], " "), "@") == name {
+			inodes = append(inodes, row[inode])
+		}
+	}
+	return inodes
+}
+
+// listeningSockets returns the inodes of those that a local address can reach.
+func listeningSockets(to netip.AddrPort) (inodes []string) {
+	const local, remote, inode = 1, 2, 9
+	for _, table := range []string{"tcp", "tcp6", "udp", "udp6"} {
+		for _, row := range socketTable(table, inode+1) {
+			host, hasPort := strings.CutSuffix(row[local], fmt.Sprintf(":%04X", to.Port()))
+			if !hasPort || !strings.HasSuffix(row[remote], ":0000") {
+				continue
+			}
+			if bound := tableAddress(host); bound.IsUnspecified() || to.Addr().IsUnspecified() || bound.Equal(to.Addr().AsSlice()) {
+				inodes = append(inodes, row[inode])
+			}
+		}
+	}
+	return inodes
+}
+
+// tableAddress decodes words of 32 bits, which the kernel prints as numbers.
+func tableAddress(text string) (address net.IP) {
+	words, _ := hex.DecodeString(text) // the kernel wrote it
+	for word := range slices.Chunk(words, net.IPv4len) {
+		address = binary.NativeEndian.AppendUint32(address, binary.BigEndian.Uint32(word))
+	}
+	return address
+}
+
+func hasSocket(pid int, inodes []string) bool {
+	links, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", pid)) // the pattern is valid
+	return slices.ContainsFunc(links, func(link string) bool {
+		target, _ := os.Readlink(link) // it may be closed
+		inode, isSocket := strings.CutPrefix(target, "socket:[")
+		return isSocket && slices.Contains(inodes, strings.TrimSuffix(inode, "]"))
+	})
+}

@@ -1,0 +1,90 @@
+package crashcommand
+
+import (
+	"context"
+	"maps"
+	"path/filepath"
+	"slices"
+
+	"chaosctl/internal/sys/confine"
+	"chaosctl/internal/sys/durable"
+	"chaosctl/internal/sys/filecall"
+	"chaosctl/metrics/history"
+)
+
+// diskLoss names the judged files from which the disk has taken something.
+type diskLoss struct {
+	unsynced, tornAppends []string
+	doubt                 string // why the loss may be incomplete
+}
+
+// runOnDisk runs the command, and then takes from its files what the fault loses. A power cut takes what was not synced. A failed sync
+// takes only its own pages, as Linux does once they have left its cache.
+func (x *execution) runOnDisk(ctx context.Context, l limits, s Settings) (total diskLoss, err error) {
+	if x.point.Fault == PowerCut || x.point.Fault == DiskError {
+		x.models = x.space.newModels()
+	}
+	for _, model := range x.models {
+		defer model.Close() //nolint:gocritic // each is needed until the end
+	}
+	if err := x.run(ctx, x.space.command, l); err != nil {
+		return total, err
+	}
+	for _, root := range slices.Sorted(maps.Keys(x.models)) {
+		model := x.models[root]
+		if x.point.Fault == DiskError {
+			model.Follow(filecall.Effect{Kind: filecall.SyncsAll}, true)
+		}
+		loss, err := model.Cut(durable.Cut{State: x.point.state, TearsAppends: s.TearsAppends, Seed: uint64(s.Seed) + uint64(x.point.Number)})
+		if err != nil {
+			return total, err
+		}
+		x.addLoss(&total, root, loss)
+	}
+	slices.Sort(total.unsynced)
+	total.unsynced = slices.Compact(total.unsynced)
+	return total, nil
+}
+
+func (x *execution) addLoss(total *diskLoss, root string, loss durable.Loss) {
+	judgedNames := func(files ...string) (names []string) {
+		for _, file := range files {
+			if name, role := x.space.locate(filepath.Join(root, file)); role == judged {
+				names = append(names, name)
+			}
+		}
+		return names
+	}
+	harmed := judgedNames(loss.TornAppends...)
+	total.tornAppends = append(total.tornAppends, harmed...)
+	for _, change := range loss.Changes {
+		names := judgedNames(change.File)
+		total.unsynced = append(total.unsynced, names...)
+		if change.Kind != history.FileAttributesSet {
+			harmed = append(harmed, names...)
+		}
+	}
+	for _, name := range harmed {
+		x.files.of(name).isHarmed = true
+	}
+	if loss.Blindness != "" {
+		total.doubt = loss.Blindness
+	}
+	if kept := judgedNames(loss.Kept...); len(kept) > 0 {
+		total.doubt = "the disk model cannot explain or undo a change of " + someOf(kept)
+	}
+}
+
+// follow shows a call to the model of its file system, or to all if it has no file. What --allow names is real, and loses nothing.
+func (x *execution) follow(a *filecall.Access, hasFailed bool) {
+	effect := a.Effect
+	effect.Fails = hasFailed
+	for root, model := range x.models {
+		isModelled := func(t filecall.Target) bool {
+			return confine.Contains(root, t.Path) && !x.space.isAllowed(x.space.restore(t.Path))
+		}
+		if len(a.Targets) == 0 || slices.ContainsFunc(a.Targets, isModelled) {
+			model.Follow(effect, true)
+		}
+	}
+}

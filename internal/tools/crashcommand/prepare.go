@@ -1,0 +1,187 @@
+package crashcommand
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+
+	"chaosctl/internal/sys/confine"
+	"chaosctl/internal/sys/filecall"
+)
+
+// prepare learns what the command does, and tries the check.
+func (s *sweep) prepare(ctx context.Context) (err error) {
+	r := s.report
+	s.versions = newVersions(s.space.oldContent)
+	s.limits = limits{total: cmp.Or(s.task.Timeout, DefaultTimeout), afterExit: cmp.Or(s.task.Timeout, minPatience)}
+	s.baseline = nil
+	r.Notes = nil
+	for range 2 {
+		x, err := s.runUndisturbed(ctx)
+		if err != nil {
+			return err
+		}
+		s.baseline = x
+	}
+	b := s.baseline
+	r.Calls = len(b.calls)
+	r.NeededBytes = b.disk.used * blockSize
+	if b.hasLeftovers {
+		r.note("background processes still ran %v after the command, and were killed; --timeout waits longer", s.limits.afterExit)
+	}
+	if !b.hasSucceeded() {
+		r.Output = b.Output
+		r.note("the command ends with %s without a fault, which counts as its usual result", b.ending())
+	}
+	if !slices.ContainsFunc(b.calls, func(c Call) bool { return c.isJudged && c.Name != filecall.Sync }) {
+		r.Output = b.Output
+		return fmt.Errorf("the command changes no file in %s, so nothing was tested", s.task.Source)
+	}
+	s.limits.afterFault = cmp.Or(s.task.Timeout, minPatience+slowdown*b.took)
+	if !b.hasLeftovers {
+		s.limits.afterExit = s.limits.afterFault
+	}
+	if s.task.Check != "" {
+		return s.tryCheck(ctx)
+	}
+	s.moves = findMoves(s.space, s.versions, s.unchangedInputs())
+	return s.learnRerun(ctx)
+}
+
+// unchangedInputs returns the paths of the judged files that the command only reads, in the project and in the home folder.
+func (s *sweep) unchangedInputs() (paths []string) {
+	for _, path := range slices.Sorted(maps.Keys(s.baseline.opened)) {
+		name, role := s.space.locate(path)
+		if _, hasChanged := s.versions.fresh[name]; role == judged && !hasChanged && !filepath.IsAbs(name) {
+			paths = append(paths, path)
+		}
+	}
+	return paths
+}
+
+func (s *sweep) runUndisturbed(ctx context.Context) (*execution, error) {
+	if err := s.space.reset(); err != nil {
+		return nil, err
+	}
+	x := newExecution(s.space, Point{})
+	x.opened = map[string]bool{}
+	if err := x.run(ctx, s.space.command, s.limits); err != nil {
+		return nil, err
+	}
+	changed, err := s.space.judgedChanges()
+	if err != nil {
+		return nil, err
+	}
+	// A fixer exits with 1 after its work. A shell keeps the statuses from 126 on for programs that have not run or were killed.
+	const firstShellStatus = 126
+	isFixer := len(changed) > 0 && x.Status.Exited() && x.Status.ExitStatus() < firstShellStatus
+	if s.baseline == nil {
+		err = s.require(x, x.hasSucceeded() || isFixer, "the command fails without a fault")
+	} else {
+		err = s.requireUsualEnding(x)
+	}
+	if err == nil {
+		s.versions.addUndisturbed(changed, x.files)
+	}
+	return x, err
+}
+
+func (s *sweep) requireUsualEnding(x *execution) error {
+	return s.require(x, !x.hasHung && x.Status == s.baseline.Status, "the command sometimes ends in another way without a fault")
+}
+
+// require returns an error if a run without a fault was stopped, or has not ended as it must.
+func (s *sweep) require(x *execution, hasEndedWell bool, problem string) error {
+	if err := s.addContacts(x); err != nil {
+		return err
+	}
+	if len(x.Violations) > 0 {
+		return errors.New(stoppedReason(x.Violations))
+	}
+	if hasEndedWell {
+		return nil
+	}
+	s.report.Output = x.Output
+	for name, f := range x.files {
+		if f.isSplit {
+			s.report.note("a rename to %s has crossed file systems only in the overlay; let the command use $TMPDIR", name)
+			break
+		}
+	}
+	if x.hasHung {
+		return fmt.Errorf("%s (%s); --timeout gives it more time", problem, x.ending())
+	}
+	return fmt.Errorf("%s (%s)", problem, x.ending())
+}
+
+// addContacts tells the user at once about a new server, which each further run will reach too.
+func (s *sweep) addContacts(x *execution) error {
+	r := s.report
+	r.Stopped = withFew(r.Stopped, x.Violations)
+	r.Signals = withFew(r.Signals, x.Signals)
+	known := len(r.Servers)
+	if r.Servers = withFew(r.Servers, x.Servers); len(r.Servers) == known {
+		return nil
+	}
+	return s.progress(Progress{Servers: r.Servers[known:]})
+}
+
+// tryCheck follows an undisturbed run.
+func (s *sweep) tryCheck(ctx context.Context) error {
+	opened := map[string]bool{}
+	x, err := s.runCheck(ctx, s.baseline.hasSucceeded(), opened)
+	if err != nil {
+		return err
+	}
+	if original := s.readOriginal(opened); original != "" {
+		return fmt.Errorf("the check reads %s and not its copy: use a relative path", original)
+	}
+	if err := s.require(x, x.hasSucceeded(), "the check fails after an undisturbed run"); err != nil {
+		return err
+	}
+	if err := s.learnRerun(ctx); err != nil {
+		return err
+	}
+	if err := s.space.reset(); err != nil {
+		return err
+	}
+	if x, err = s.runCheck(ctx, false, nil); err != nil {
+		return err
+	}
+	return s.require(x, x.hasSucceeded(), "the check must accept the old files while $"+SucceededVariable+" is 0, but it fails before the command has run")
+}
+
+// readOriginal returns a path of the user's project that a check has opened in place of its copy, if the command changes a file in that
+// folder. Python opens only __pycache__/app.pyc for app.py.
+func (s *sweep) readOriginal(opened map[string]bool) string {
+	for _, path := range slices.Sorted(maps.Keys(opened)) {
+		copied := s.space.current(path)
+		if copied == path || opened[copied] {
+			continue
+		}
+		for name := range s.versions.fresh {
+			changed := s.space.pathOf(name)
+			if path == changed || confine.Contains(filepath.Join(filepath.Dir(changed), "__pycache__"), path) {
+				return path
+			}
+		}
+	}
+	return ""
+}
+
+func (s *sweep) runCheck(ctx context.Context, hasSucceeded bool, opened map[string]bool) (*execution, error) {
+	value := "=0"
+	if hasSucceeded {
+		value = "=1"
+	}
+	check := s.space.check
+	check.Env = append(check.Env, SucceededVariable+value)
+	x := newExecution(s.space, Point{})
+	x.opened = opened
+	err := x.run(ctx, check, limits{total: s.limits.total})
+	return x, err
+}

@@ -1,0 +1,74 @@
+package commands
+
+import (
+	"strings"
+	"testing"
+)
+
+// save is a shell function that replaces a file safely by its input.
+const save = `save() { cat >"$1.tmp" && sync "$1.tmp" && mv "$1.tmp" "$1" && sync .; }; `
+
+func TestRule(t *testing.T) {
+	const (
+		kill    = "--fault kill"
+		letters = "seq -f 'letter %g' 20 >inbox; echo earlier >archive"
+	)
+	for _, c := range []struct {
+		name, setup, arguments string
+		status                 int
+		output                 string
+	}{
+		{"two saves with timestamps", "", sh(save + "date +a%N | save settings && date +longer%N | save settings"), pass, ""},
+		{"rename before the last write", "", kill + sh("exec 3>tmp; printf ne >&3; mv tmp settings; echo w >&3"), fail, "settings has 2 bytes"},
+		{"timestamp and a short write", "", "--fault disk_full" + python("import os,time; os.write(os.open('t',577),b'%d'%time.time_ns()+b'x'*4100); os.rename('t','settings')"), fail, "4096 bytes"},
+		{"whole lines", "", sh("date +%N >>settings && echo b >>settings"), pass, "last lines of settings"},
+		{"half a line", "", kill + sh("printf a >>settings; echo b >>settings"), fail, "settings has 5 bytes"},
+		{"cut output", "seq 3000 >data", "--fault disk_full" + sh("cat data | tee backup | md5sum"), fail, "damaged file: backup"},
+		{"cut output with a random name", "seq 3000 >data", "--fault disk_full" + sh("cat data | tee backup-$$ | md5sum"), fail, "damaged file: backup-*"},
+		{"lines in no file", letters, kill + sh(save+`all=$(cat archive inbox) && rm inbox && echo "$all" | save archive`), fail, "content of inbox is in no file"},
+		{"some lines in no file", letters, kill + sh(save+`done=$(grep 2 inbox | sed 's/^/done: /'); grep -v 2 inbox | save inbox; { cat archive; echo "$done"; } | save archive`), fail, "content of inbox"},
+		{"lines in two files", letters, kill + sh(save+"cat archive inbox | save archive && : | save inbox"), pass, ""},
+		{"lines of a template", "cp settings template; echo x >b", kill + sh(save+"echo new | save settings && save b <template"), pass, ""},
+		{"journal", "", kill + sh("cp settings settings-journal && printf n 1<>settings && printf new 1<>settings && rm settings-journal"), inconclusive, "journal beside it"},
+
+		{"leftover that stops the next run", "", kill + sh("mkdir stage && echo new >stage/x && mv stage/x settings && rmdir stage"), fail, "the next run fails"},
+		{"leftover that spoils the next run", "", kill + sh("echo new >>tmp && mv tmp settings"), fail, "after the next run, settings has 8 bytes"},
+		{"output that counts as done", "", kill + sh("test -e out || echo new >out"), fail, "after the next run, out is empty"},
+		{"named lock", "", kill + sh("mkdir app.lock && "+careful+" && rmdir app.lock"), pass, "the lock app.lock"},
+		{"silent lock", "", kill + sh("mkdir app.lock 2>/dev/null && "+careful+" && rmdir app.lock"), fail, "the next run fails"},
+		{"next run with a check", "", kill + " --check 'test -s settings'" + sh("mkdir stage && "+careful+" && rmdir stage"), fail, "the next run fails"},
+		{"counter", "echo 1 >n", kill + sh(save+"expr $(cat n) + 1 | save n && expr $(cat n) + 1 | save n"), pass, "the next run must work"},
+
+		{"careful fixer", "", sh("grep -q new settings || { " + careful + "; exit 1; }"), pass, "exit status 1 without a fault"},
+		{"careless fixer", "", sh("echo new >settings; exit 1"), fail, "settings is empty"},
+
+		{"first line of a check", "", kill + " --check 'test -s settings && true\ntrue'" + sh("echo new >settings"), fail, "the check fails"},
+		{"ignored folder", "mkdir logs; echo x >logs/a", "--ignore 'l*'" + sh("echo y >logs/a && "+careful), pass, ""},
+		{"ignored file at home", "", "--ignore '~/other/file'" + sh("echo y >~/other/file && "+careful), pass, ""},
+		{"tagged cache", "mkdir target; touch target/CACHEDIR.TAG; echo x >target/a", sh("echo y >target/a"), pass, "only its next run"},
+		{"bad pattern", "", "--ignore '[' -- true", usage, "--ignore"},
+		{"missing file of known problems", "", "--known none.yaml -- true", usage, "none.yaml"},
+	} {
+		t.Run(c.name, func(t *testing.T) { newHome(t, false, c.setup).sweep(c.status, c.arguments, c.output) })
+	}
+}
+
+func TestEachFileIsAProblem(t *testing.T) {
+	h := newHome(t, false, `echo old >ledger; echo '- signature: "damaged file: settings"' >../known.yaml`)
+	command := sh("echo new >settings; echo new >ledger")
+	h.sweep(fail, "--fault kill --out ../out --id both"+command, "damaged file: settings", "damaged file: ledger")
+	for _, format := range []string{"junit", "markdown"} {
+		h.expect(pass, "chaosctl export --format "+format+" out/*/both", "settings is empty", "ledger is empty")
+	}
+	if output := h.sweep(fail, "--known ../known.yaml --fail-fast"+command, "ledger is empty"); strings.Contains(output, "settings is empty") {
+		t.Errorf("the known problem is an example:\n%s", output)
+	}
+	h.expect(pass, `echo '- signature: "damaged file: ledger"' >>known.yaml`)
+	h.sweep(pass, "--known ../known.yaml --out ../out --id known"+command, "known problems only")
+	h.expect(pass, "chaosctl check out/*/known && chaosctl verify out/*/known && chaosctl replay out/*/known")
+	if junit := h.expect(pass, "chaosctl export --format junit out/*/known", "ledger"); strings.Contains(junit, "<failure") {
+		t.Errorf("a known problem fails:\n%s", junit)
+	}
+	h.expect(pass, `echo '- {signature: "damaged file: settings", faults: [power_cut]}' >known.yaml`)
+	h.sweep(fail, "--known ../known.yaml"+sh("echo new >settings"), "Known")
+}
