@@ -60,6 +60,8 @@ func TestEachFileIsAProblem(t *testing.T) {
 	for _, format := range []string{"junit", "markdown"} {
 		h.expect(pass, "chaosctl export --format "+format+" out/*/both", "settings is empty", "ledger is empty")
 	}
+	h.sweep(fail, "--fault kill --out ../out --id one"+sh("echo new >settings"), "damaged file: settings")
+	h.expect(pass, "chaosctl compare out/*/one out/*/both", "only in B: damaged file: ledger")
 	if output := h.sweep(fail, "--known ../known.yaml --fail-fast"+command, "ledger is empty"); strings.Contains(output, "settings is empty") {
 		t.Errorf("the known problem is an example:\n%s", output)
 	}

@@ -22,6 +22,7 @@ const compareHelp = `Usage: chaosctl compare [FLAGS] A B
 A and B are folders of campaigns, or records files. Rates count every attempt, so a retried cycle counts more than
 once. A row says that B is "worse" or "better" only if the difference is significant: p is below 0.05, and the
 interval of B - A excludes 0. Otherwise it says "~ no difference shown", which does not prove that there is none.
+Above the rows, it lists the signatures of failures that only one campaign has.
 
 EXAMPLES
    chaosctl compare runs/v1 runs/v2
@@ -47,6 +48,27 @@ func compareCommand(env Env) *cli.Command {
 	}
 }
 
+// runComparison adds the signatures that only one run has. A second damaged file may leave all rates as they were.
+type runComparison struct {
+	metrics.Comparison
+	OnlyInA []metrics.Signature `json:"failures_only_in_a,omitempty"`
+	OnlyInB []metrics.Signature `json:"failures_only_in_b,omitempty"`
+}
+
+func failuresOnlyIn(own, other []metrics.Record) []metrics.Signature {
+	signatures := func(records []metrics.Record) map[metrics.Signature]bool {
+		all := map[metrics.Signature]bool{}
+		for _, r := range records {
+			for _, s := range r.Failures() {
+				all[s.Signature] = true
+			}
+		}
+		return all
+	}
+	ofOther := signatures(other)
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(signatures(own))), func(s metrics.Signature) bool { return ofOther[s] })
+}
+
 func (env Env) compare(c *cli.Context) error {
 	a, err := readComparableRun(c.Args().Get(0))
 	if err != nil {
@@ -56,7 +78,9 @@ func (env Env) compare(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	comparison := metrics.Compare(a.Records, b.Records)
+	comparison := runComparison{
+		Comparison: metrics.Compare(a.Records, b.Records), OnlyInA: failuresOnlyIn(a.Records, b.Records), OnlyInB: failuresOnlyIn(b.Records, a.Records),
+	}
 	comparison.A, comparison.B = a.Path, b.Path
 	comparison.Differs = append(comparison.Differs, differentSettings(a.Facts.Config, b.Facts.Config)...)
 	if c.String(flagOutput) == formatJSON {
@@ -120,10 +144,16 @@ func settings(config any) map[string]string {
 	return texts
 }
 
-func printComparison(out io.Writer, c metrics.Comparison) error {
+func printComparison(out io.Writer, c runComparison) error {
 	fmt.Fprintf(out, "A  %s\nB  %s\n", oneLine(c.A), oneLine(c.B))
 	for _, difference := range c.Differs {
 		fmt.Fprintf(out, "different setting: %s\n", oneLine(difference))
+	}
+	for _, signature := range c.OnlyInA {
+		fmt.Fprintf(out, "only in A: %s\n", oneLine(string(signature)))
+	}
+	for _, signature := range c.OnlyInB {
+		fmt.Fprintf(out, "only in B: %s\n", oneLine(string(signature)))
 	}
 	fmt.Fprintln(out)
 	var rows [][]string

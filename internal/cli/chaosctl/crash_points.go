@@ -17,6 +17,7 @@ import (
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/campaign"
 	"chaosctl/internal/runner/catalog"
+	"chaosctl/internal/runner/crashplan"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/tools/crashpoints"
@@ -256,7 +257,7 @@ func (env Env) printCrashPoints(r crashpoints.Report, task crashpoints.Task) err
 	if r.Note != "" {
 		fmt.Fprintf(&text, "  %s\n", oneLine(r.Note))
 	}
-	next := fmt.Sprintf("Result     %s\n", filepath.Join(r.Dir, crashpoints.ReportFile))
+	next := fmt.Sprintf("Result     %s\n", filepath.Join(r.Dir, crashplan.ReportFile))
 	var shown []string // the first point of each checker and fault, with and without a torn append
 	for _, p := range slices.Concat(r.Points, r.LivePoints) {
 		if len(p.Findings) == 0 {

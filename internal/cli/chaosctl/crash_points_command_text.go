@@ -101,7 +101,7 @@ func (t *sweepText) faults() {
 			t.row(title, t.report.WhyUntried(fault))
 			continue
 		}
-		alike, all := t.report.Count(p)
+		alike, all := t.report.CountAlike(p)
 		if p.IsKnown {
 			t.row(title, fmt.Sprintf("%d of %d have known problems, and no other fails", alike, all))
 			continue

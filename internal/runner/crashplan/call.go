@@ -1,4 +1,5 @@
-// Package crashplan decides which faults a call gets, and in which order they are tried. It starts no process.
+// Package crashplan decides which faults a call gets, in which order they are tried, and what their verdicts mean for a
+// sweep. It starts no process.
 //
 // Commands, the crash points of services and the search each list calls and carry faults out. They all take the faults, the endings and
 // the order from here, so that the way in does not decide which bugs a user finds.

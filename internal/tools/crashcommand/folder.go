@@ -15,8 +15,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"chaosctl/internal/runner/crashplan"
 	"chaosctl/internal/sys/confine"
-	"chaosctl/internal/tools/crashpoints"
 	"chaosctl/metrics"
 	"chaosctl/reports"
 )
@@ -91,18 +91,18 @@ func (r *Report) Store(input []byte) error {
 		err = errors.Join(err, os.WriteFile(filepath.Join(r.Dir, inputFile), input, 0o600))
 	}
 	return errors.Join(err,
-		os.WriteFile(filepath.Join(r.Dir, crashpoints.ReportFile), append(text, '\n'), 0o644),
+		os.WriteFile(filepath.Join(r.Dir, crashplan.ReportFile), append(text, '\n'), 0o644),
 		os.WriteFile(filepath.Join(r.Dir, reports.RecordsFile), records.Bytes(), 0o644),
 		reports.WriteSummary(r.Dir, r.Summarize()))
 }
 
 // Open returns false unless a path is the folder or the report of a command's sweep.
 func Open(path string) (*Report, bool) {
-	if filepath.Base(path) == crashpoints.ReportFile {
+	if filepath.Base(path) == crashplan.ReportFile {
 		path = filepath.Dir(path)
 	}
 	var r Report
-	text, err := readFile(path, crashpoints.ReportFile, maxReport)
+	text, err := readFile(path, crashplan.ReportFile, maxReport)
 	if err != nil || json.Unmarshal(text, &r) != nil || len(r.Command) == 0 {
 		return nil, false
 	}

@@ -23,7 +23,8 @@ func TestDistinctCallsComeFirst(t *testing.T) {
 
 func TestOnlyRepetitionsMayBeSkipped(t *testing.T) {
 	for areRepetitions, want := range map[bool]metrics.Verdict{true: metrics.Pass, false: metrics.Inconclusive} {
-		r := Report{Points: []Point{{Verdict: metrics.Pass}}}
+		var r Report
+		r.Points = []Point{{Verdict: metrics.Pass}}
 		r.skip(1, SampleTime, areRepetitions)
 		r.conclude()
 		if r.Verdict != want {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/internal/runner/crashplan"
 	"chaosctl/internal/sys/confine"
 	"chaosctl/metrics"
 )
@@ -19,15 +20,13 @@ const maxProblems = 200
 // checkedPerUnreached is the number of points that make up for one whose call did not come again.
 const checkedPerUnreached = 4
 
-// Report is the result of a sweep. The keys that it shares with the report of a service have the same meaning.
+// Report is the result of a sweep. Its points begin with the mildest fault, which its first failure has too.
 type Report struct {
-	Verdict metrics.Verdict `json:"verdict"`
-	Summary string          `json:"summary"`
-	Rule    string          `json:"rule"`
-	Doubts  []string        `json:"doubts,omitempty"` // each prevents a pass
-	Notes   []string        `json:"notes,omitempty"`
+	crashplan.Report[Point]
+	Rule   string   `json:"rule"`
+	Doubts []string `json:"doubts,omitempty"` // each prevents a pass
+	Notes  []string `json:"notes,omitempty"`
 	Settings
-	Dir        string    `json:"folder"`
 	StartedAt  time.Time `json:"started_at"`
 	DurationMS float64   `json:"duration_ms"`
 
@@ -42,15 +41,11 @@ type Report struct {
 	Varying []string            `json:"varying_files,omitempty"`
 	Output  []string            `json:"output,omitempty"` // of an undisturbed run that has ended the sweep, or has not exited with 0
 
-	Calls        int     `json:"calls"`
-	NeededBytes  int64   `json:"needed_bytes"` // of free space
-	Total        int     `json:"crash_points"`
-	Checked      int     `json:"checked"`
-	Failed       int     `json:"failed"`
-	KnownFailed  int     `json:"known_failed,omitempty"` // further points, whose problems are all known
-	Unreached    int     `json:"unreached,omitempty"`
-	FirstFailure int     `json:"first_failure,omitempty"` // the number of a point with the mildest fault
-	Points       []Point `json:"points"`                  // the mildest fault first
+	Calls       int   `json:"calls"`
+	NeededBytes int64 `json:"needed_bytes"` // of free space
+	Total       int   `json:"crash_points"`
+	KnownFailed int   `json:"known_failed,omitempty"` // further points, whose problems are all known
+	Unreached   int   `json:"unreached,omitempty"`
 
 	isPartial bool // --fail-fast has left out points
 }
@@ -109,13 +104,12 @@ func (r *Report) conclude() {
 	if i := slices.IndexFunc(r.Points, func(p Point) bool { return p.wasCutShort }); i >= 0 {
 		r.note("the command did not end after the %s of point %d, and was killed; --timeout waits longer", FaultTitle(r.Points[i].Fault), r.Points[i].Number)
 	}
-	counts := map[metrics.Verdict]int{}
 	for i := range r.Points {
 		p := &r.Points[i]
 		if p.IsKnown {
 			r.KnownFailed++
 		} else {
-			counts[p.Verdict]++
+			r.Count(p.Number, p.Verdict)
 		}
 		r.Notes = withFew(r.Notes, p.Notes)
 		p.Problems = p.Problems[:min(len(p.Problems), maxProblems)]
@@ -123,25 +117,24 @@ func (r *Report) conclude() {
 		p.Unsynced = p.Unsynced[:min(len(p.Unsynced), maxListed)]
 		p.TornAppends = p.TornAppends[:min(len(p.TornAppends), maxListed)]
 	}
-	if r.isPartial && counts[metrics.Fail] == 0 {
+	if r.isPartial && r.Failed == 0 {
 		r.doubt("--fail-fast has ended the sweep at a file that turned out to vary by itself")
 	}
-	switch r.Failed = counts[metrics.Fail]; {
+	hasOnlyKnown := r.KnownFailed > 0 && r.KnownFailed == r.Checked
+	r.Decide(len(r.Doubts) > 0 || hasOnlyKnown)
+	switch {
 	case r.Failed > 0:
-		r.Verdict = metrics.Fail
 		r.FirstFailure = r.Example("").Number
 		r.Summary = fmt.Sprintf("%d of %d crash points fail", r.Failed, r.Checked)
 	case len(r.Doubts) > 0:
 		r.Summary = r.Doubts[0]
-	case counts[metrics.Inconclusive] > 0:
-		r.Summary = fmt.Sprintf("%d of %d crash points could not be judged", counts[metrics.Inconclusive], r.Checked)
-	case r.KnownFailed > 0 && counts[metrics.Pass] == 0:
+	case r.Unjudged() > 0:
+		r.Summary = fmt.Sprintf("%d of %d crash points could not be judged", r.Unjudged(), r.Checked)
+	case hasOnlyKnown:
 		r.Summary = "each crash point has a known problem, so nothing else was tested; run other faults as well"
 	case r.KnownFailed > 0:
-		r.Verdict = metrics.Pass
 		r.Summary = fmt.Sprintf("%d of %d crash points checked, %d with known problems only", r.Checked, r.Total, r.KnownFailed)
 	default:
-		r.Verdict = metrics.Pass
 		r.Summary = fmt.Sprintf("%d of %d crash points checked, none fails", r.Checked, r.Total)
 	}
 }
@@ -220,8 +213,8 @@ func someOf(names []string) string {
 	return strings.Join(names, ", ")
 }
 
-// Count returns the number of a fault's points with the verdict of an example, and of all its points.
-func (r *Report) Count(example *Point) (alike, all int) {
+// CountAlike returns the number of a fault's points with the verdict of an example, and of all its points.
+func (r *Report) CountAlike(example *Point) (alike, all int) {
 	for _, p := range r.Points {
 		if p.Fault != example.Fault {
 			continue

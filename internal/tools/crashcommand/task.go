@@ -177,7 +177,7 @@ func serve(ctx context.Context, encoded []byte, parent *child.Parent) error {
 	if err := gob.NewDecoder(bytes.NewReader(encoded)).Decode(&t); err != nil {
 		return err
 	}
-	report := &Report{Settings: t.Settings, Dir: t.Dir, StartedAt: time.Now().UTC(), Place: InOverlay, Points: []Point{}}
+	report := &Report{Report: crashplan.NewReport[Point](t.Dir), Settings: t.Settings, StartedAt: time.Now().UTC(), Place: InOverlay}
 	space, err := newWorkspace(t)
 	if errors.Is(err, errNoOverlay) {
 		return parent.EmitStep(event.StepFinished, update{NoOverlay: err.Error()})

@@ -14,6 +14,7 @@ import (
 
 	"chaosctl/internal/input/bounded"
 	"chaosctl/internal/input/textfile"
+	"chaosctl/internal/runner/crashplan"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/sys/durable"
 	"chaosctl/internal/sys/simdisk/drive"
@@ -24,7 +25,6 @@ import (
 const (
 	taskFile      = "settings.json"
 	recordingFile = "recording.gob.gz"
-	ReportFile    = "crash-points.json"
 )
 
 const maxTaskFile = 16 << 20
@@ -48,7 +48,7 @@ func (t Task) KeepsRecording() bool { return len(t.Campaign.SecretSources) == 0 
 func (t Task) Store() error { return writeJSON(filepath.Join(t.Dir, taskFile), t) }
 
 // Store writes the report into its folder.
-func (r Report) Store() error { return writeJSON(filepath.Join(r.Dir, ReportFile), r) }
+func (r Report) Store() error { return writeJSON(filepath.Join(r.Dir, crashplan.ReportFile), r) }
 
 func writeJSON(path string, value any) error {
 	text, err := json.MarshalIndent(value, "", "  ")

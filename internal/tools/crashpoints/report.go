@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"chaosctl/metrics"
+	"chaosctl/internal/runner/crashplan"
 	"chaosctl/runner/event"
 )
 
@@ -42,29 +42,23 @@ func (c Coverage) RareOperations() string {
 
 // Report is the result of a run.
 type Report struct {
-	Verdict metrics.Verdict `json:"verdict"`
-	Summary string          `json:"summary"`
-	Note    string          `json:"note,omitempty"` // what the run cannot show
-	System  string          `json:"system"`
-	Seed    string          `json:"seed"`
-	Dir     string          `json:"folder"`
+	crashplan.Report[Point]
+	Note   string `json:"note,omitempty"` // what the run cannot show
+	System string `json:"system"`
+	Seed   string `json:"seed"`
 	// Reproducer is the path of the file for the first failure that was found.
 	Reproducer string `json:"reproducer,omitempty"`
 	Coverage
-	Checked         int     `json:"checked"`
-	Failed          int     `json:"failed"`
 	NeedTornAppend  int     `json:"need_torn_append,omitempty"` // of the failed points
-	FirstFailure    int     `json:"first_failure,omitempty"`    // the number of a point
-	FirstLostWrite  int     `json:"first_lost_write,omitempty"` // the same
+	FirstLostWrite  int     `json:"first_lost_write,omitempty"` // the number of a point
 	PointsPerSecond float64 `json:"points_per_second"`
-	Points          []Point `json:"points"`
 	// LivePoints count for Failed and the first failures, but not for Checked. See also MarshalJSON.
 	LivePoints []Point `json:"live_points,omitempty"`
 }
 
 // NewReport returns the report of a task without points.
 func NewReport(t Task, system string) Report {
-	return Report{System: system, Seed: t.Campaign.Seed.String(), Dir: t.Dir, Points: []Point{}}
+	return Report{Report: crashplan.NewReport[Point](t.Dir), System: system, Seed: t.Campaign.Seed.String()}
 }
 
 // Add takes an event of the task's campaign. It returns the point that the event has, or nil.
@@ -88,28 +82,25 @@ func (r *Report) Add(e event.Event) (*Point, error) {
 // Conclude derives the verdict and the counts from the points.
 func (r *Report) Conclude(t Task) {
 	slices.SortFunc(r.Points, func(a, b Point) int { return a.Number - b.Number })
-	lost, unread, errs, acknowledged, took := 0, 0, 0, 0, 0.0
-	for _, p := range slices.Backward(r.Points) {
+	lost, unread, acknowledged, took := 0, 0, 0, 0.0
+	for _, p := range r.Points {
 		acknowledged, took = max(acknowledged, p.Acknowledged), took+p.DurationMS
 		if p.hasLostWrite() {
-			lost, r.FirstLostWrite = lost+1, p.Number
+			lost++
+			r.FirstLostWrite = cmp.Or(r.FirstLostWrite, p.Number)
 		} else if p.fails("crash_recovery") {
 			unread++
 		}
 		if p.NeedsTornAppend {
 			r.NeedTornAppend++
 		}
-		if p.Verdict == metrics.Fail {
-			r.Failed, r.FirstFailure = r.Failed+1, p.Number
-		} else if p.Verdict != metrics.Pass {
-			errs++
-		}
+		r.Count(p.Number, p.Verdict)
 	}
 	if r.Checked = len(r.Points); took > 0 {
 		r.PointsPerSecond = 1000 * float64(r.Checked) / took
 	}
 	r.Summary = fmt.Sprintf("%d of %d crash points", r.Checked, r.Total)
-	if r.Failed+errs == 0 { // a node that cannot be read may have lost anything
+	if r.Failed+r.Unjudged() == 0 { // a node that cannot be read may have lost anything
 		r.Summary += ", none lost a write"
 	} else { // "FAIL 9 of 9 crash points" would read as nine failures
 		r.Summary = "checked " + r.Summary
@@ -118,36 +109,39 @@ func (r *Report) Conclude(t Task) {
 	if t.Point == 0 {
 		r.Summary += count(r.Total-r.Checked, "not checked")
 	}
-	errs += r.concludeLive()
+	r.concludeLive()
 	promised := t.Campaign.Guarantees
-	switch r.Verdict = metrics.Inconclusive; {
+	promisesSync := promised.Durable && !promised.Unsynced
+	isUnfinished := r.Checked+len(r.LivePoints) == 0 || t.Point == 0 && (r.Checked < r.Total || len(r.LivePoints) < r.LivePlanned)
+	lacksWrites := promisesSync && t.Point == 0 && acknowledged == 0
+	r.Decide(isUnfinished || lacksWrites)
+	switch {
 	case r.Failed > 0:
-		if r.Verdict = metrics.Fail; r.NeedTornAppend > 0 {
+		if r.NeedTornAppend > 0 {
 			r.Note = fmt.Sprintf("%d of %d failures need a torn append, which ext4 with its default options prevents; --whole-appends leaves them out",
 				r.NeedTornAppend, r.Failed)
 		}
-	case errs > 0:
-		r.Note = fmt.Sprintf("%d points could not be judged", errs)
-	case r.Checked+len(r.LivePoints) == 0 || t.Point == 0 && (r.Checked < r.Total || len(r.LivePoints) < r.LivePlanned):
+	case r.Unjudged() > 0:
+		r.Note = fmt.Sprintf("%d points could not be judged", r.Unjudged())
+	case isUnfinished:
 		r.Note = "the run ended before its last point"
-	case !promised.Durable || promised.Unsynced:
-		r.Verdict, r.Note = metrics.Pass, "the system does not guarantee synced writes, so after a power cut only its restarts and the values that it shows were checked"
+	case !promisesSync:
+		r.Note = "the system does not guarantee synced writes, so after a power cut only its restarts and the values that it shows were checked"
 		r.Summary = fmt.Sprintf("%d of %d crash points, each restarted", r.Checked, r.Total)
-	case t.Point == 0 && acknowledged == 0:
+	case lacksWrites:
 		r.Note = "no write was acknowledged"
 	default:
-		r.Verdict = metrics.Pass
 		if t.Point == 0 && t.Errors && r.LivePlanned < r.LiveTotal {
 			r.Note = "for more errors, use run --fault 'disk_error with(nodes=1,crash_points=10m,record=15s)'"
 		}
 	}
 }
 
-// concludeLive adds the live points to the counts and the summary. It returns the number of those that could not be judged.
-func (r *Report) concludeLive() (unjudged int) {
+// concludeLive adds the live points to the counts and the summary.
+func (r *Report) concludeLive() {
 	slices.SortFunc(r.LivePoints, func(a, b Point) int { return a.Number - b.Number })
 	checked := 0
-	failed := 0
+	failedBefore := r.Failed
 	for _, p := range r.LivePoints {
 		if p.Skipped != "" {
 			continue
@@ -156,13 +150,9 @@ func (r *Report) concludeLive() (unjudged int) {
 		if p.hasLostWrite() {
 			r.FirstLostWrite = cmp.Or(r.FirstLostWrite, p.Number)
 		}
-		if p.Verdict == metrics.Fail {
-			failed++
-			r.FirstFailure = cmp.Or(r.FirstFailure, p.Number)
-		} else if p.Verdict != metrics.Pass {
-			unjudged++
-		}
+		r.Count(p.Number, p.Verdict)
 	}
+	failed := r.Failed - failedBefore
 	summary := fmt.Sprintf("%d of %d runs with %s failed", failed, checked, r.liveFaults())
 	switch {
 	case checked > 0 && r.Checked == 0:
@@ -170,8 +160,6 @@ func (r *Report) concludeLive() (unjudged int) {
 	case failed > 0:
 		r.Summary = summary + "; " + r.Summary
 	}
-	r.Failed += failed
-	return unjudged
 }
 
 func (r Report) liveFaults() string {

@@ -12,8 +12,8 @@ func TestFailedSweepSaysWhatItHasChecked(t *testing.T) {
 	loss := []metrics.Finding{{Checker: metrics.AckedLostCheck, Verdict: metrics.Fail}}
 	r := Report{
 		Coverage: Coverage{Total: 2, LiveTotal: 9, LivePlanned: 7},
-		Points:   []Point{{Number: 1, Verdict: metrics.Pass}, {Number: 2, Verdict: metrics.Fail, Findings: loss}},
 	}
+	r.Points = []Point{{Number: 1, Verdict: metrics.Pass}, {Number: 2, Verdict: metrics.Fail, Findings: loss}}
 	r.Conclude(Task{})
 	if want := "checked 2 of 2 crash points, 1 lost a write"; r.Summary != want {
 		t.Errorf("got %q, want %q", r.Summary, want)
@@ -26,11 +26,11 @@ func TestFailedSweepSaysWhatItHasChecked(t *testing.T) {
 func TestJSONListsEachFailedPoint(t *testing.T) {
 	r := Report{
 		Coverage: Coverage{Total: 1, LiveTotal: 3, LivePlanned: 3},
-		Points:   []Point{{Number: 1, Verdict: metrics.Pass}},
 		LivePoints: []Point{
 			{Number: 2, Verdict: metrics.Pass}, {Number: 3, Verdict: metrics.Inconclusive, Skipped: "not reached"}, {Number: 4, Verdict: metrics.Fail},
 		},
 	}
+	r.Points = []Point{{Number: 1, Verdict: metrics.Pass}}
 	r.Conclude(Task{})
 	text, err := json.Marshal(r)
 	if err != nil {
