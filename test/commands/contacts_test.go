@@ -68,3 +68,14 @@ func TestOwnServerIsNoServer(t *testing.T) {
 	script := fmt.Sprintf("import os,socket; s=socket.create_server(('127.0.0.1',0)); socket.create_connection(s.getsockname()); os.system(%q)", careful)
 	newHome(t, false, "").sweep(pass, "--fault kill --point 2"+python(script), "the next run must work")
 }
+
+func TestServerOfADatagramIsNamed(t *testing.T) {
+	h := newHome(t, false, "")
+	server, err := net.ListenUDP("udp4", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer server.Close()
+	script := fmt.Sprintf("import os,socket; socket.socket(2,2).sendmsg([b'x'],[],0,('127.0.0.1',%d)); os.system(%q)", server.LocalAddr().(*net.UDPAddr).Port, careful)
+	h.sweep(pass, "--fault kill"+python(script), "the server at "+server.LocalAddr().String())
+}

@@ -27,6 +27,10 @@ func TestRule(t *testing.T) {
 		{"cut output with a random name", "seq 3000 >data", "--fault disk_full" + sh("cat data | tee backup-$$ | md5sum"), fail, "damaged file: backup-*"},
 		{"lines in no file", letters, kill + sh(save+`all=$(cat archive inbox) && rm inbox && echo "$all" | save archive`), fail, "content of inbox is in no file"},
 		{"some lines in no file", letters, kill + sh(save+`done=$(grep 2 inbox | sed 's/^/done: /'); grep -v 2 inbox | save inbox; { cat archive; echo "$done"; } | save archive`), fail, "content of inbox"},
+		{"lines that return to their file", letters, kill + sh(save+`old=$(cat inbox); echo title | save inbox; echo "$old" >>inbox`), fail, "content of inbox is in no file"},
+		{"temporary file of an earlier crash", "echo stale >tmp", sh("echo new >tmp && sync tmp && mv tmp settings && sync ."), pass, ""},
+		{"input that is rewritten and renamed", "echo abc >in", kill + sh(`text=$(tr a-z A-Z <in); echo $text >in; mv in settings`), fail, "in is empty"},
+		{"timestamp and an early rename", "", kill + python("import os,time; f=os.open('t',577); os.write(f,b'%d'%time.time_ns()+b'x'*99); os.rename('t','settings'); os.write(f,b'.')"), inconclusive, "settings has"},
 		{"lines in two files", letters, kill + sh(save+"cat archive inbox | save archive && : | save inbox"), pass, ""},
 		{"lines of a template", "cp settings template; echo x >b", kill + sh(save+"echo new | save settings && save b <template"), pass, ""},
 		{"journal", "", kill + sh("cp settings settings-journal && printf n 1<>settings && printf new 1<>settings && rm settings-journal"), inconclusive, "journal beside it"},
@@ -44,6 +48,7 @@ func TestRule(t *testing.T) {
 
 		{"first line of a check", "", kill + " --check 'test -s settings && true\ntrue'" + sh("echo new >settings"), fail, "the check fails"},
 		{"ignored folder", "mkdir logs; echo x >logs/a", "--ignore 'l*'" + sh("echo y >logs/a && "+careful), pass, ""},
+		{"ignored link", "echo x >[id]; ln -s [id] link", "--ignore link" + sh("echo y >link && "+careful), pass, ""},
 		{"ignored file at home", "", "--ignore '~/other/file'" + sh("echo y >~/other/file && "+careful), pass, ""},
 		{"tagged cache", "mkdir target; touch target/CACHEDIR.TAG; echo x >target/a", sh("echo y >target/a"), pass, "only its next run"},
 		{"bad pattern", "", "--ignore '[' -- true", usage, "--ignore"},

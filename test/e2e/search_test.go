@@ -49,7 +49,9 @@ func TestLossAtAPowerCutHidesNoLossAtAKill(t *testing.T) {
 			p := newProject(t, "wears_out")
 			p.save("store.yaml", description)
 			found := p.ask(1, searchWithOnly("100", "kill", "power_cut")...).Failures[0]
-			if found.Known || found.Signature != "data loss" || strings.Contains(found.Schedule, "power_cut") {
+			// The crash points of a power cut include kills, so the schedule does not tell.
+			isOfKillAlone := !strings.Contains(found.Schedule, "power_cut") || len(found.Points) > 0 && slices.Equal(found.Cause.Faults, []string{"kill"})
+			if found.Known || found.Signature != "data loss" || !isOfKillAlone {
 				t.Errorf("got %+v", found)
 			}
 			if !slices.ContainsFunc(p.records(t), func(r metrics.Record) bool { return strings.Contains(r.FaultSpec, "power_cut") }) {

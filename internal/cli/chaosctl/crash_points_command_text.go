@@ -173,6 +173,8 @@ func (t *sweepText) stopped() {
 	switch {
 	case isOriginal:
 		t.row("", "your folder never changes: name its files by relative paths, or by $PWD")
+	case len(calls) > 0 && t.report.Place == crashcommand.InOverlay:
+		t.row("", "no overlay can cover a folder with a mount below it: let the command keep those files in $TMPDIR or in the current folder")
 	case len(calls) > 0:
 		t.row("", "to test those files, let the command keep them in the current folder, as with sh -c 'HOME=$PWD/home ...'")
 	}

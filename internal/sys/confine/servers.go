@@ -27,13 +27,34 @@ type peer struct {
 	internet       netip.AddrPort
 }
 
+// namesPeer reports whether a system call may have the address of a peer.
+func namesPeer(number int) bool {
+	return slices.Contains([]int{unix.SYS_CONNECT, unix.SYS_SENDTO, unix.SYS_SENDMSG, unix.SYS_SENDMMSG}, number)
+}
+
+// addressOf returns where a call has that address. Of several messages, it takes the first.
+func addressOf(call seccomp.Call) (pointer uint64, size uint32) {
+	const sizeAt, headerStart = 8, 12 // in struct msghdr
+	switch call.Number {
+	case unix.SYS_CONNECT:
+		return call.Args[1], uint32(call.Args[2])
+	case unix.SYS_SENDTO:
+		return call.Args[addressArgument], uint32(call.Args[addressArgument+1])
+	}
+	header := filecall.ReadMemory(call.PID, call.Args[1], headerStart)
+	if len(header) < headerStart {
+		return 0, 0
+	}
+	return binary.NativeEndian.Uint64(header), binary.NativeEndian.Uint32(header[sizeAt:])
+}
+
 func peerOf(call seccomp.Call) (p peer) {
 	const familySize = 2
-	at := 1
-	if call.Number == unix.SYS_SENDTO {
-		at = addressArgument
+	pointer, size := addressOf(call)
+	if pointer == 0 {
+		return p
 	}
-	address := filecall.ReadMemory(call.PID, call.Args[at], int(min(uint32(call.Args[at+1]), unix.SizeofSockaddrUnix)))
+	address := filecall.ReadMemory(call.PID, pointer, int(min(size, unix.SizeofSockaddrUnix)))
 	if len(address) <= familySize {
 		return p
 	}

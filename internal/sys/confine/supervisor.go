@@ -69,7 +69,10 @@ func New(border Border) (*Supervisor, error) {
 	}
 	s := &Supervisor{border: border, decoder: filecall.NewDecoder("/"), launcher: cmd, requests: gob.NewEncoder(in), replies: gob.NewDecoder(out)}
 	s.signalArguments = signalArguments()
-	matches := []seccomp.Match{{Number: unix.SYS_CONNECT}, {Number: unix.SYS_SENDTO, Argument: addressArgument, AnyBit: math.MaxUint32}}
+	matches := []seccomp.Match{
+		{Number: unix.SYS_CONNECT}, {Number: unix.SYS_SENDTO, Argument: addressArgument, AnyBit: math.MaxUint32},
+		{Number: unix.SYS_SENDMSG}, {Number: unix.SYS_SENDMMSG},
+	}
 	for number := range s.signalArguments {
 		matches = append(matches, seccomp.Match{Number: uint32(number)})
 	}
@@ -96,7 +99,7 @@ func (s *Supervisor) decide(call seccomp.Call) seccomp.Decision {
 		s.contacts.Signals = withNew(s.contacts.Signals, stray)
 		return seccomp.Decision{Skips: stray != ""}
 	}
-	if call.Number == unix.SYS_CONNECT || call.Number == unix.SYS_SENDTO {
+	if namesPeer(call.Number) {
 		s.connect(peerOf(call))
 		return seccomp.Decision{}
 	}

@@ -89,6 +89,10 @@ func (x *execution) ending() string {
 // decide is the confine.Hook.
 func (x *execution) decide(a *filecall.Access) (decision seccomp.Decision) {
 	if x.opened != nil {
+		if path := a.Opened(); path != "" && a.Name == filecall.Truncate && !x.opened[path] {
+			name, _ := x.space.locate(path)
+			x.files.of(name).isEmptiedUnread = true
+		}
 		x.opened[a.Opened()] = true
 	}
 	if x.isFrozen.Load() && a.Name != "" {
@@ -150,6 +154,9 @@ func (x *execution) inject(a *filecall.Access, c Call) seccomp.Decision {
 		decision.Hold = x.resumed
 	case Kill, PowerCut:
 		x.isFrozen.Store(true)
+		if c.Name == filecall.Write { // it will never run
+			x.files.of(c.File).writes--
+		}
 	}
 	x.isHit = true
 	x.hits <- a.Thread

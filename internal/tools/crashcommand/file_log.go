@@ -16,11 +16,14 @@ type fileHistory struct {
 	// isSavedEarly means that the command has gone on writing to such a version without a new open, so it was not complete.
 	isSavedEarly bool
 	isJustSaved  bool
+	// isWrittenAfterSave is also set after a new open, and for appends.
+	isWrittenAfterSave bool
 
-	writes     int
-	isAppended bool // through O_APPEND
-	isHarmed   bool // a write has failed, or the disk has lost some of it
-	isSplit    bool // a rename to it has failed only because of the place
+	writes          int
+	isEmptiedUnread bool // only undisturbed runs set it
+	isAppended      bool // through O_APPEND
+	isHarmed        bool // a write has failed, or the disk has lost some of it
+	isSplit         bool // a rename to it has failed only because of the place
 }
 
 func (l fileLog) of(name string) *fileHistory {
@@ -36,6 +39,7 @@ func (l fileLog) add(a *filecall.Access, c Call, isDisturbed bool) {
 	switch c.Name {
 	case filecall.Write:
 		f.writes++
+		f.isWrittenAfterSave = f.isWrittenAfterSave || len(f.saved) > 0
 		f.isAppended = a.Extent().IsAppend
 		f.isHarmed = f.isHarmed || c.Error != ""
 		f.isSavedEarly = f.isSavedEarly || f.isJustSaved && !f.isAppended
@@ -48,6 +52,8 @@ func (l fileLog) add(a *filecall.Access, c Call, isDisturbed bool) {
 		to := l.of(c.To)
 		to.isHarmed = f.isHarmed
 		to.isJustSaved = true
+		to.writes = f.writes
+		f.writes = 0
 		if isDisturbed || !c.isJudged || a.Targets[0].Is(unix.S_IFDIR) {
 			return
 		}

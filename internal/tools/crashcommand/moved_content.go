@@ -57,9 +57,11 @@ func (t text) embeds(line string) bool {
 }
 
 // findMoves follows an undisturbed run. Lines that also stand in an unchanged input, such as a template, cannot get lost.
+// Lines also move within one file, if the command replaces it and then appends them again.
 func findMoves(w *workspace, v *versions, inputs []string) (moves []move) {
 	names := slices.Sorted(maps.Keys(v.fresh))
-	if len(names) < 2 {
+	isRebuilt := func(name string) bool { return v.log.of(name).isWrittenAfterSave }
+	if len(names) < 2 && !slices.ContainsFunc(names, isRebuilt) {
 		return nil
 	}
 	var paths []string
@@ -78,7 +80,7 @@ func findMoves(w *workspace, v *versions, inputs []string) (moves []move) {
 		tried := 0
 		for _, line := range slices.Sorted(maps.Keys(readText(w.original(w.pathOf(name))).lines)) {
 			switch {
-			case own.lines[line], unchanged.lines[line], !strings.ContainsFunc(line, isLetterOrDigit):
+			case own.lines[line] && !isRebuilt(name), unchanged.lines[line], !strings.ContainsFunc(line, isLetterOrDigit):
 			case after.lines[line]:
 				m.lines = append(m.lines, line)
 			case len(line) >= minEmbedded && tried < maxEmbedded && searches < maxSearches:

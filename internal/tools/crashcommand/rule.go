@@ -38,7 +38,7 @@ func (v *versions) grade(f fileState, c claim) grade {
 		return intact
 	case isLeftover && c == allDone && f.isHarmed && v.isLikeSporadic(f.name):
 		return damaged
-	case isLeftover:
+	case isLeftover, v.isScratch(f.name):
 		return intact
 	case c == allDone && f.now == f.old:
 		return damaged

@@ -129,12 +129,14 @@ func (s scope) pathOf(name string) string {
 	return filepath.Join(s.project, name)
 }
 
-// patternOf makes a pattern of --ignore absolute. The names of the folders above it are no pattern.
-func (s scope) patternOf(pattern string) string {
+// patternsOf makes a pattern of --ignore absolute. The names of the folders above it are no pattern. It also stands for the file with just
+// that name, such as app/[id].tsx, and for the target of such a link.
+func (s scope) patternsOf(pattern string) []string {
 	escape := strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`).Replace
 	escaped := scope{project: escape(s.project), home: escape(s.home), temp: escape(s.temp)}
+	literal := escape(Resolve(s.pathOf(pattern)))
 	if filepath.IsAbs(pattern) {
 		pattern = filepath.Join(Resolve(filepath.Dir(pattern)), filepath.Base(pattern))
 	}
-	return filepath.Clean(escaped.pathOf(pattern))
+	return []string{filepath.Clean(escaped.pathOf(pattern)), literal}
 }

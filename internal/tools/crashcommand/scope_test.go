@@ -4,7 +4,7 @@ import "testing"
 
 func TestRolesAndNames(t *testing.T) {
 	s := scope{project: "/tmp/cache-job/app[1]", home: "/home/u", temp: "/tmp", allowed: []string{"/home/u/spool", "/tmp/cache-job/app[1]/x"}}
-	s.ignored = []string{s.patternOf("*.log"), s.patternOf("~/.config/noise")}
+	s.ignored = append(s.patternsOf("*.log"), s.patternsOf("~/.config/noise")...)
 	for _, c := range []struct {
 		path, name string
 		role       role

@@ -78,6 +78,13 @@ func (v *versions) finalsOf(name string) []workcopy.Content {
 	return []workcopy.Content{v.contentIn(v.fresh, name)}
 }
 
+// isScratch reports whether an undisturbed run empties a file unread and later removes it, as it does with the temporary file of an
+// earlier crash.
+func (v *versions) isScratch(name string) bool {
+	f := v.log[name]
+	return f != nil && f.isEmptiedUnread && !v.contentIn(v.fresh, name).Exists && !v.varies(name)
+}
+
 // varies reports whether a file differs between undisturbed runs.
 func (v *versions) varies(name string) bool { return len(v.finals[name]) > 1 }
 

@@ -80,7 +80,7 @@ func newWorkspace(t Task) (w *workspace, err error) {
 	if err != nil {
 		return nil, err
 	}
-	w.ignored = each.Map(t.Ignored, w.patternOf)
+	w.ignored = slices.Concat(each.Map(t.Ignored, w.patternsOf)...)
 	env := withVariables(each.Map(t.Env, w.adapt), own)
 	dir := w.current(t.Source)
 	w.check = confine.Command{Args: []string{"/bin/sh", "-c", w.adapt(script)}, Env: env, Dir: dir, Input: os.DevNull}
