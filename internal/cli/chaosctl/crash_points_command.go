@@ -168,11 +168,6 @@ func readKnownProblems(paths []string) (all []metrics.KnownFailure, err error) {
 		return nil, errors.New(mistake.Problem)
 	}
 	for _, entry := range entries {
-		for _, fault := range entry.Faults {
-			if !slices.Contains(crashcommand.Faults(), fault) {
-				return nil, fmt.Errorf("the fault %q must be one of %s", fault, strings.Join(crashcommand.Faults(), ", "))
-			}
-		}
 		all = append(all, metrics.KnownFailure{Signature: metrics.Signature(entry.Signature), Note: entry.Note, Faults: entry.Faults})
 	}
 	return all, err
