@@ -89,7 +89,7 @@ func checkBlock(block, folder string) error {
 	if err := writeComposeFiles(keys, folder); err != nil {
 		return err
 	}
-	isForUp := len(keys) == 2 && hasAnyKey(keys, "name") && hasAnyKey(keys, "roles")
+	isForUp := hasAnyKey(keys, "up") || len(keys) == 2 && hasAnyKey(keys, "name") && hasAnyKey(keys, "roles")
 	if isForUp {
 		_, err := custom.ParseWith(block, folder, custom.Inputs{NeedsNoWorkload: true})
 		return err
@@ -112,6 +112,7 @@ func isOtherFormat(value any) bool {
 		"jobs steps":                "name on env permissions runs-on", // a workflow of GitHub Actions
 		"run uses":                  "name id if env with",             // one of its steps
 		"services":                  "name volumes networks secrets configs",
+		"signature":                 "faults note", // an entry in a file of known failures
 		"scrape_configs rule_files": "global alerting",
 		"apiVersion":                "kind metadata spec rules",
 	} {

@@ -89,6 +89,7 @@ secrets: {key: {file: web.env}}
 		Container: container.Spec{Cmd: []string{"serve", "{{.Port}} $HOME"}, Env: []string{"A=env set", "B=1", "DAY=2020-01-02", "FROM_ENV=env", "N=1", "UNSET_TOO"}},
 		Policy:    lifecycle.RestartPolicy{Condition: lifecycle.OnFailure, Limit: 3},
 		Aliases:   []string{"web.myshop_default"}, Networks: []string{"myshop_default"}, Published: []int{8080, 81},
+		Mappings: []compose.Mapping{{Host: 53, Container: 53, IsUDP: true}, {Host: 80, Container: 8080}, {Host: 82, Container: 81}},
 	}, {
 		Name: "my_db", Image: "./db.tar", Replicas: 1, Networks: []string{"myshop_back", "myshop_default"},
 		Aliases: []string{
