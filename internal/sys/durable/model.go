@@ -129,7 +129,11 @@ func (m *Model) land(thread int) {
 	if !f.file.isDirectory() {
 		m.ledger.explain(stat)
 	}
-	m.tape.touchData(f.file, f.extent)
+	written := f.extent
+	if written.IsAppend { // appends that began later may have overtaken it
+		written.Length = max(written.Length, stat.Size-written.Offset)
+	}
+	m.tape.touchData(f.file, written)
 	if f.isSync() {
 		m.files.reviveFailed(f.file, f.extent) // the sync of another thread may have failed meanwhile
 		m.syncData(f.file, f.synced)
