@@ -16,14 +16,17 @@ import (
 
 // The names of programs and images.
 const (
+	postgresNames = `postgres(ql)?|postmaster|pg_ctl(cluster)?|postgis|pgvector|timescaledb(-ha)?`
+	mysqlNames    = `(mysql|mariadb)d([-_]safe)?|(mysql|percona)-server`
+	mysqlImages   = mysqlNames + `|mysql|mariadb|percona`
 	// After a disk error, these servers work again or exit.
-	recoveringNames  = `postgres(ql)?|postmaster|pg_ctl(cluster)?|postgis|pgvector|timescaledb(-ha)?|(redis|redis-stack|valkey)-(server|sentinel)`
+	recoveringNames  = postgresNames + `|(redis|redis-stack|valkey)-(server|sentinel)`
 	recoveringImages = recoveringNames + `|redis(-stack)?|valkey`
 	// Brokers count as databases.
-	databaseNames = recoveringNames + `|(mysql|mariadb)d([-_]safe)?|(mysql|percona)-server|mongo[ds]|` +
+	databaseNames = recoveringNames + `|` + mysqlNames + `|mongo[ds]|` +
 		`nats-server|mosquitto|kafka\.Kafka|` + startScripts
 	startScripts   = `rabbitmq-server|kafka-server-start(\.sh)?|redpanda`
-	databaseImages = databaseNames + `|` + recoveringImages + `|mysql|mariadb|percona|` +
+	databaseImages = databaseNames + `|` + recoveringImages + `|` + mysqlImages + `|` +
 		`mongo(db)?|mongodb-(community|enterprise)-server|percona-server-mongodb|rabbitmq|nats|eclipse-mosquitto|(cp-)?kafka(-native)?`
 	// These programs belong to the deployment of a database, and are no application.
 	companionNames = `haproxy|envoy|pgbouncer|pgpool|pgcat|odyssey|proxysql|mysqlrouter|maxscale|nutcracker|twemproxy|patroni|etcd`
@@ -45,7 +48,7 @@ func completeTrust(d *Definition) {
 		if role.External || node.Index >= len(node.Addresses) {
 			continue
 		}
-		runs := softwareOf(l, r, t.variables(node))
+		runs := softwareOf(l, &r.Node, t.variables(node))
 		isDatabase[role.Name] = r.System != "" || runs.isDatabase()
 		recovers[role.Name] = r.System == postgresSystem || r.System == redisSystem || runs.recoversFromDiskErrors()
 		isUnderTest = isUnderTest || isDatabase[role.Name] && role.Serves
@@ -67,8 +70,8 @@ type software struct {
 	container container.Spec
 }
 
-func softwareOf(l *launcher, r *role, v expand.Variables) software {
-	image, _ := l.imageName(&r.Node)       // checkTemplates reports mistakes
+func softwareOf(l *launcher, r *Node, v expand.Variables) software {
+	image, _ := l.imageName(r)             // checkTemplates reports mistakes
 	words, _ := expand.Words(r.Command, v) // likewise
 	if r.Command == "" {
 		words = slices.Concat(r.container.Entrypoint, r.container.Cmd)
