@@ -40,7 +40,7 @@ const defaultRecordFor = 15 * time.Second
 func crashPointsCommand(env Env) *cli.Command {
 	return &cli.Command{
 		Name:      crashPointsName,
-		Usage:     "crash one node or any command at its calls on files, and check what is left",
+		Usage:     "crash a node or a command at its calls on files, or a migration at its commits, and check what is left",
 		ArgsUsage: "[FOLDER | -- COMMAND...]",
 		Description: `The command records a workload on one node, until it has seen rare file operations such as a log rotation. For the flushes
 around those, and for the first ones, it restarts the node on what a power cut would have left, whole and torn.
@@ -50,9 +50,14 @@ With a COMMAND, it runs that many times in the current folder, and discards all 
 Ctrl-C, a kill, a full disk, a failed sync and a power cut at the calls that change a file. The result goes to
 ~/.cache/chaosctl, unless --out is given.
 
+With --system and a COMMAND, such as a migration or a batch job, the command can reach only a new cluster. Around
+each commit, it is killed, loses its connection or gets an error. Its next run must succeed, and leave the schema
+and the data of an undisturbed run. SYSTEM is postgres, mariadb, mysql, or a description with such a role.
+
 EXAMPLES
    chaosctl crash-points -- ruff format app.py
    chaosctl crash-points --check 'git fsck' -- git commit -am x
+   chaosctl crash-points --system db.yaml -- python manage.py migrate
    chaosctl crash-points --system etcd
    chaosctl crash-points --system my-service.yaml --writes 20 --include-start
    chaosctl crash-points runs/crash-points/ID --point 17

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -21,6 +22,7 @@ import (
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/sys/confine"
 	"chaosctl/internal/tools/crashcommand"
+	"chaosctl/internal/tools/up"
 	"chaosctl/metrics"
 )
 
@@ -36,12 +38,13 @@ type commandSweeper struct{ Env }
 
 func commandSweepFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: flagCheckCommand, DefaultText: "each file is old, new or saved atomically", Usage: "after each fault of a command, the shell `SCRIPT` must pass; $" + crashcommand.SucceededVariable + " is 1 if the command had reported success, else 0"},
+		&cli.StringFlag{Name: flagCheckCommand, DefaultText: "the result of undisturbed runs", Usage: "after each fault of a command, the shell `SCRIPT` must pass; $" + crashcommand.SucceededVariable + " is 1 if the command had reported success, else 0"},
 		&cli.StringSliceFlag{Name: flagAllow, Usage: "let a command and its check really change `PATH`, outside the current folder"},
-		&cli.StringSliceFlag{Name: flagIgnore, Usage: "do not judge the files of a command at or below `PATH`, which may have * and ?"},
+		&cli.StringSliceFlag{Name: flagIgnore, Usage: "do not judge the files of a command at or below `PATH`, which may have * and ?; with --system, a TABLE or a TABLE.COLUMN"},
 		&cli.StringSliceFlag{Name: flagKnown, Usage: "let the problems of a command in `FILE` not fail it"},
 		&cli.BoolFlag{Name: flagNoOverlay, DisableDefaultText: true, Usage: "run a command in a copy of the current folder, without namespaces"},
-		&cli.StringSliceFlag{Name: flagFault, DefaultText: "all", Usage: "try only `FAULT` on a command: " + strings.Join(crashcommand.Faults(), ", ")},
+		&cli.StringSliceFlag{Name: flagFault, DefaultText: "all", Usage: "try only `FAULT` on a command: " + strings.Join(crashcommand.Settings{}.AllFaults(), ", ") +
+			"; with --system: " + strings.Join(crashcommand.Settings{System: "any"}.AllFaults(), ", ")},
 		&cli.DurationFlag{Name: flagTimeout, Value: crashcommand.DefaultTimeout, Usage: "give each run of a command or its check `DURATION`"},
 	}
 }
@@ -79,9 +82,12 @@ func (env commandSweeper) newCommandSweep(c *cli.Context, command []string) erro
 		return fmt.Errorf("find the current folder: %w", err)
 	}
 	task := crashcommand.Task{Settings: crashcommand.Settings{
-		Command: command, Source: crashcommand.Resolve(dir), Alias: dir,
-		Faults: crashcommand.Faults(), TearsAppends: true, Seed: cycle.Seed(rand.Uint64()),
+		Command: command, Source: crashcommand.Resolve(dir), Alias: dir, TearsAppends: true, Seed: cycle.Seed(rand.Uint64()),
 	}}
+	if c.IsSet(flagSystem) {
+		task.System = storedSystem(c.String(flagSystem))
+	}
+	task.Faults = task.AllFaults()
 	return env.sweepCommand(c, task, nil)
 }
 
@@ -129,10 +135,26 @@ func applySweepFlag(c *cli.Context, name string, t *crashcommand.Task) (err erro
 		list := cmp.Or(strings.Join(c.StringSlice(name), ","), c.String(name)) // replay takes one value
 		t.Faults = strings.Split(list, ",")
 		for _, fault := range t.Faults {
-			if !slices.Contains(crashcommand.Faults(), fault) {
-				return fmt.Errorf("%q must be one of %s", fault, strings.Join(crashcommand.Faults(), ", "))
+			if !slices.Contains(t.AllFaults(), fault) {
+				return fmt.Errorf("%q must be one of %s", fault, strings.Join(t.AllFaults(), ", "))
 			}
 		}
+	case flagSystem:
+		if c.String(name) == "" {
+			return errors.New("it must be postgres, mariadb, mysql or the file of a description")
+		}
+		if t.System == "" {
+			return errors.New("the stored run has judged files: start a new one for a database")
+		}
+		t.System = storedSystem(c.String(name))
+	case flagSet:
+		if t.System == "" {
+			return errors.New("it needs --system")
+		}
+		all := map[string]string{}
+		maps.Copy(all, t.Set)
+		maps.Copy(all, systemSettings(c))
+		t.Set = all
 	case flagTimeout:
 		t.Timeout, err = aboveZero(c.Duration(name))
 	case flagFor:
@@ -191,25 +213,38 @@ func (env commandSweeper) sweepCommand(c *cli.Context, task crashcommand.Task, e
 	if err := task.Prepare(given(c, flagOut, c.String), c.String(flagID)); err != nil {
 		return &failure{ExitRefused, codeOutput, err}
 	}
-	fmt.Fprintf(env.Stderr, "Testing %s in %s\nThe command runs many times, with its network requests.\n", oneLine(task.CommandLine()), oneLine(task.Source))
-	if len(task.Allowed) > 0 {
-		fmt.Fprintf(env.Stderr, "Each run may really change %s\n", oneLine(strings.Join(task.Allowed, ", ")))
+	var plan *up.Plan
+	if task.System != "" {
+		var err error
+		if plan, err = env.planDatabase(c, task); err != nil {
+			os.RemoveAll(task.Dir)
+			return err
+		}
 	}
+	env.announceSweep(task)
 	var report *crashcommand.Report
 	signal, err := env.withSignals(c.Context, func(ctx context.Context) (err error) {
 		if earlier == nil {
 			task.Input, err = env.readCommandInput(ctx, cmp.Or(task.Timeout, crashcommand.DefaultTimeout))
 		}
-		if err == nil {
-			report, err = crashcommand.Run(ctx, env.Executable, task, env.commandSweepProgress(c.Bool(flagQuiet)))
+		if err != nil {
+			return err
 		}
-		return err
+		sweep := func(cluster *up.Saved) (err error) {
+			task.Cluster = cluster
+			report, err = crashcommand.Run(ctx, env.Executable, task, env.commandSweepProgress(c.Bool(flagQuiet)))
+			return err
+		}
+		if plan != nil {
+			return env.withDatabase(ctx, plan, sweep)
+		}
+		return sweep(nil)
 	})
 	if signal != nil {
 		err = interrupted(signal)
 	}
 	if report == nil {
-		os.Remove(task.Dir)
+		os.RemoveAll(task.Dir)
 		if errors.Is(err, crashcommand.ErrCannotCopy) {
 			return &failure{ExitRefused, codeOutput, err}
 		}
@@ -219,6 +254,18 @@ func (env commandSweeper) sweepCommand(c *cli.Context, task crashcommand.Task, e
 		report.CompareWith(earlier)
 	}
 	return errors.Join(err, outputError(report.Store(task.Input)), outputError(env.printCommandSweep(c, report)), verdictFailure(report.Verdict))
+}
+
+func (env commandSweeper) announceSweep(task crashcommand.Task) {
+	fmt.Fprintf(env.Stderr, "Testing %s in %s\n", oneLine(task.CommandLine()), oneLine(task.Source))
+	if task.System == "" {
+		fmt.Fprintln(env.Stderr, "The command runs many times, with its network requests.")
+	} else {
+		fmt.Fprintf(env.Stderr, "The command runs many times, and can reach only a new cluster of %s.\n", oneLine(filepath.Base(task.System)))
+	}
+	if len(task.Allowed) > 0 {
+		fmt.Fprintf(env.Stderr, "Each run may really change %s\n", oneLine(strings.Join(task.Allowed, ", ")))
+	}
 }
 
 // inputPatience is how long a pipe may take for its first byte. CI runners and ssh leave one open that never gets any.

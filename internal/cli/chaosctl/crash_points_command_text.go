@@ -94,7 +94,7 @@ func (t *sweepText) result() {
 }
 
 func (t *sweepText) faults() {
-	for _, fault := range crashcommand.Faults() {
+	for _, fault := range t.report.AllFaults() {
 		p := t.report.Example(fault)
 		title := crashcommand.FaultTitle(fault)
 		if p == nil {
@@ -113,6 +113,9 @@ func (t *sweepText) faults() {
 		t.row(title, fmt.Sprintf("%d of %d %v, such as point %d, %s:", alike, all, p.Verdict, p.Number, p.Moment()), p.Reason)
 		if t.report.Check != "" && len(p.Damage) > 0 {
 			t.row("", p.Damage[0].String())
+		}
+		if t.report.Check != "" && len(p.Differences) > 0 {
+			t.row("", p.Differences[0])
 		}
 		t.tornAppends(p)
 	}
@@ -135,8 +138,12 @@ func (t *sweepText) problems() {
 	if len(all) > shown {
 		t.row("", fmt.Sprintf("and %d more, which --output json lists", len(all)-shown))
 	}
+	ignored := "PATH"
+	if t.report.System != "" {
+		ignored = "TABLE"
+	}
 	if len(entries) > 0 {
-		t.row("To accept", "use --"+flagIgnore+" PATH, or put its line into a file for --"+flagKnown+":")
+		t.row("To accept", "use --"+flagIgnore+" "+ignored+", or put its line into a file for --"+flagKnown+":")
 	}
 	for _, entry := range entries {
 		t.line("", entry)
@@ -154,8 +161,17 @@ func (t *sweepText) tornAppends(p *crashcommand.Point) {
 
 func (t *sweepText) rule() {
 	t.row("Rule", t.report.Rule)
-	if t.report.Check == "" {
+	switch r := t.report; {
+	case r.Check != "":
+	case r.System == "":
 		t.row("", "if the program recovers from a journal, judge it with --check")
+	case len(r.LeftOut) > 0:
+		const shown = 12
+		names := strings.Join(r.LeftOut[:min(len(r.LeftOut), shown)], ", ")
+		if len(r.LeftOut) > shown {
+			names += fmt.Sprintf(" and %d more, which --output json lists", len(r.LeftOut)-shown)
+		}
+		t.row("Left out", "what differs between undisturbed runs: "+names)
 	}
 }
 
@@ -227,7 +243,11 @@ func (t *sweepText) point(p *crashcommand.Point) {
 		}
 		calls = append(calls, text)
 	}
-	t.row("Calls", calls...)
+	if p.Request != "" {
+		t.row("Requests", calls...)
+	} else {
+		t.row("Calls", calls...)
+	}
 	t.row("Ended with", append([]string{p.Ending}, p.Output...)...)
 	if len(p.Unsynced) > 0 {
 		t.row("Not synced", strings.Join(p.Unsynced, ", "))
@@ -243,8 +263,9 @@ func (t *sweepText) point(p *crashcommand.Point) {
 	if p.RerunEnding != "" {
 		t.row("Next run", append([]string{p.RerunEnding}, p.RerunOutput...)...)
 	}
+	t.row("Differences", p.Differences...)
 	for _, problem := range p.Problems {
-		if !slices.Contains(damage, problem.Reason) && p.CheckEnding == "" {
+		if !slices.Contains(damage, problem.Reason) && p.CheckEnding == "" && problem.Table == "" {
 			t.row("Problem", problem.Reason)
 		}
 	}

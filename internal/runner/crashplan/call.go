@@ -18,11 +18,17 @@ const (
 	Reopening Phase = "reopening" // the start after that stop, and its first write
 )
 
+// The names of the calls that are requests to a database.
+const (
+	Commit    = "commit"
+	LastWrite = "last write" // of a transaction
+)
+
 // Call is a distinct call.
 type Call struct {
 	Phase Phase
-	Name  string // as in filecall
-	File  string // a filecall.Pattern
+	Name  string // as in filecall, or Commit or LastWrite
+	File  string // a filecall.Pattern, or the names of the requests of a transaction
 	// IsLookup sets apart an open that changes nothing, and a read while a client reads. They would hide the reads of a compaction.
 	IsLookup bool
 }

@@ -14,6 +14,9 @@ const (
 	DiskFull  = "disk_full"
 	DiskError = "disk_error"
 	PowerCut  = "power_cut"
+
+	LostConnection = "lost_connection"
+	ServerError    = "server_error"
 )
 
 // Ending says how a node continues after an error. A command always goes on to its end.
@@ -30,6 +33,7 @@ const (
 type Fault struct {
 	Kind    string
 	IsShort bool   // a write stores a part of its bytes, and that of the rest fails
+	IsAfter bool   // the database has carried the request out
 	Ending  Ending // of an error of a node
 }
 
@@ -45,6 +49,7 @@ type Subject int
 const (
 	Command Subject = 1 << iota
 	Node
+	Client // a command whose calls are its requests to a database
 )
 
 type row struct {
@@ -81,6 +86,13 @@ func table() []row {
 		{Fault{Kind: DiskError, Ending: Crashes}, Node, anyCall},
 		{Fault{Kind: DiskFull, Ending: GoesOn}, Node, writes},
 		{Fault{Kind: DiskFull, Ending: Stops}, Node, writes},
+
+		// Most bugs show after a commit. A fault before it leaves the data of the previous commit, but other files and other sequences.
+		{Fault{Kind: Kill, IsAfter: true}, Client, named(Commit)},
+		{Fault{Kind: LostConnection, IsAfter: true}, Client, named(Commit)},
+		{Fault{Kind: ServerError}, Client, named(Commit, LastWrite)},
+		{Fault{Kind: LostConnection}, Client, named(Commit)},
+		{Fault{Kind: Kill}, Client, named(Commit)},
 	}
 }
 

@@ -1,6 +1,7 @@
 package crashplan
 
 import (
+	"math/bits"
 	"slices"
 
 	"chaosctl/internal/sys/each"
@@ -20,4 +21,14 @@ func InTurns[Point any, Kind comparable](points []Point, call func(Point) Call, 
 	rank := map[Phase]int{Reopening: 1, LaterLoad: 2}
 	slices.SortStableFunc(points, func(a, b Point) int { return rank[call(a).Phase] - rank[call(b).Phase] })
 	return each.RoundRobin(points, call)
+}
+
+// TurnOf says how early one of a series of alike calls is tried. The first and the last have turn 0. The others halve the gaps: of nine
+// writes, the 5th comes next, then the 3rd and the 7th.
+func TurnOf(position, count int) uint32 {
+	if position == count-1 {
+		return 0
+	}
+	width := bits.Len(uint(max(0, count-2)))
+	return bits.Reverse32(uint32(position)) >> (32 - width)
 }

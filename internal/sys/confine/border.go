@@ -2,7 +2,8 @@
 //
 // A seccomp filter shows each call to this process before it runs. A Border decides about it, so that a stopped change has a name. Where
 // the kernel has Landlock, that also stops a removal, creation or truncation whose path another thread replaces meanwhile.
-// The same filter withholds signals for other processes, and names the servers that a command talks to.
+// The same filter withholds signals for other processes. It names the servers that a command talks to, or else keeps it from all but those
+// of a Gateway.
 // This guards against accidents, and not against hostile programs.
 package confine
 
@@ -25,6 +26,8 @@ type Border struct {
 	IsProtected func(*unix.Stat_t) bool
 	// Overlay may be nil. What it discards is writable, even in the protected folder.
 	Overlay Overlay
+	// Gateway may be nil. Otherwise commands reach only its servers, and those that they have started.
+	Gateway Gateway
 }
 
 // Overlay stands between commands and the host's files.

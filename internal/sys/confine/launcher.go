@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/input/message"
 )
 
 const launcherName = "launch-confined"
@@ -31,14 +32,18 @@ type Command struct {
 
 // reply is one of three for each command: after its start, after its exit, and after the end of all its processes.
 type reply struct {
-	PID    int
-	Error  string // of the start; no other reply follows
-	Status syscall.WaitStatus
-	Output []string
+	PID     int
+	Error   string // of the start; no other reply follows
+	Status  syscall.WaitStatus
+	Output  []string
+	Message string // as Result.Error
 }
 
-// outputLines is the number of last lines that are kept of a command's output.
-const outputLines = 12
+// The numbers of last lines of a command's output that are kept, and in which its error is looked for. A long stack may follow that.
+const (
+	outputLines   = 12
+	searchedLines = 200
+)
 
 // Launcher returns the program that starts the commands of a Supervisor, as a shell would. They inherit its filter, so a run does not
 // pay for another start of chaosctl. It adopts their orphans, and so knows when the last one has ended.
@@ -113,7 +118,7 @@ func launch(c Command, group *syscall.SysProcAttr, replies *gob.Encoder) error {
 	}
 	output := make(chan []string, 1)
 	go func() {
-		tail := cluster.NewTail(outputLines)
+		tail := cluster.NewTail(searchedLines)
 		_, _ = io.Copy(tail, reader) // it only explains a result
 		output <- tail.Lines()
 	}()
@@ -125,7 +130,8 @@ func launch(c Command, group *syscall.SysProcAttr, replies *gob.Encoder) error {
 		ended, err := syscall.Wait4(-1, &status, unix.WALL, nil)
 		if errors.Is(err, unix.ECHILD) {
 			_ = reader.SetReadDeadline(time.Now().Add(time.Second)) // the command may have passed the pipe to a server
-			return replies.Encode(reply{Output: <-output})
+			lines := <-output
+			return replies.Encode(reply{Output: lines[max(0, len(lines)-outputLines):], Message: message.Last(lines).Message})
 		}
 		if ended != pid {
 			continue

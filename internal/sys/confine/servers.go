@@ -1,6 +1,7 @@
 package confine
 
 import (
+	"cmp"
 	"encoding/binary"
 	"encoding/hex"
 	"fmt"
@@ -25,6 +26,10 @@ const addressArgument = 4
 type peer struct {
 	path, abstract string
 	internet       netip.AddrPort
+
+	written   string // the path as the caller gave it, even if no socket is there
+	family    int
+	isUnknown bool // the address cannot be read, or has another family
 }
 
 // namesPeer reports whether a system call may have the address of a peer.
@@ -43,7 +48,7 @@ func addressOf(call seccomp.Call) (pointer uint64, size uint32) {
 	}
 	header := filecall.ReadMemory(call.PID, call.Args[1], headerStart)
 	if len(header) < headerStart {
-		return 0, 0
+		return call.Args[1], 0 // the address is as unreadable
 	}
 	return binary.NativeEndian.Uint64(header), binary.NativeEndian.Uint32(header[sizeAt:])
 }
@@ -56,14 +61,17 @@ func peerOf(call seccomp.Call) (p peer) {
 	}
 	address := filecall.ReadMemory(call.PID, pointer, int(min(size, unix.SizeofSockaddrUnix)))
 	if len(address) <= familySize {
+		p.isUnknown = true
 		return p
 	}
 	rest := address[familySize:]
-	switch family := binary.NativeEndian.Uint16(address); {
+	p.family = int(binary.NativeEndian.Uint16(address))
+	switch family := p.family; {
 	case family == unix.AF_UNIX && rest[0] == 0:
 		p.abstract = "@" + strings.TrimRight(string(rest[1:]), "\x00")
 	case family == unix.AF_UNIX:
 		path := unix.ByteSliceToString(rest)
+		p.written = path
 		if !filepath.IsAbs(path) {
 			path = fmt.Sprintf("/proc/%d/cwd/%s", call.PID, path)
 		}
@@ -74,6 +82,8 @@ func peerOf(call seccomp.Call) (p peer) {
 		p.internet = netip.AddrPortFrom(netip.AddrFrom4([4]byte(rest[2:])), binary.BigEndian.Uint16(rest))
 	case family == unix.AF_INET6 && len(rest) >= 22:
 		p.internet = netip.AddrPortFrom(netip.AddrFrom16([16]byte(rest[6:])).Unmap(), binary.BigEndian.Uint16(rest))
+	default:
+		p.isUnknown = family != unix.AF_UNSPEC && family != unix.AF_NETLINK
 	}
 	return p
 }
@@ -90,25 +100,53 @@ func (p peer) isLookupOrLog() bool {
 
 // server names the peer if it is a server outside the run. It returns "" if the run has started that server, or if none listens.
 func (p peer) server(launcher int, isOwnPath func(string) bool) string {
-	var sockets []string
-	name := p.abstract
-	switch address := p.internet.Addr(); {
-	case p.isLookupOrLog(), p == peer{}, p.path != "" && isOwnPath(p.path):
+	if p.isLookupOrLog() || p.owner(launcher, isOwnPath) != outsider {
 		return ""
+	}
+	return p.String()
+}
+
+func (p peer) String() string {
+	if p.internet.IsValid() {
+		return p.internet.String()
+	}
+	return cmp.Or(p.path, p.abstract, p.written)
+}
+
+// owner says whose socket is at an address.
+type owner int
+
+const (
+	nobody owner = iota
+	ownRun
+	outsider
+)
+
+func (p peer) owner(launcher int, isOwnPath func(string) bool) owner {
+	var sockets []string
+	switch address := p.internet.Addr(); {
+	case p.path != "" && isOwnPath(p.path):
+		return ownRun
 	case p.path != "":
-		return p.path
+		return outsider
 	case p.abstract != "":
 		sockets = abstractSockets(p.abstract)
+	case !address.IsValid():
 	case !address.IsLoopback() && !address.IsUnspecified():
-		return p.internet.String()
+		return outsider
 	default:
-		name = p.internet.String()
 		sockets = listeningSockets(p.internet)
 	}
-	if len(sockets) == 0 || slices.ContainsFunc(descendants(launcher), func(pid int) bool { return hasSocket(pid, sockets) }) {
-		return ""
+	if len(sockets) == 0 {
+		return nobody
 	}
-	return name
+	processes := descendants(launcher)
+	for _, inode := range sockets {
+		if !slices.ContainsFunc(processes, func(pid int) bool { return hasSocket(pid, inode) }) {
+			return outsider
+		}
+	}
+	return ownRun
 }
 
 // socketTable returns the rows of a table in /proc/net that have a number of fields.
@@ -159,11 +197,10 @@ func tableAddress(text string) (address net.IP) {
 	return address
 }
 
-func hasSocket(pid int, inodes []string) bool {
+func hasSocket(pid int, inode string) bool {
 	links, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", pid)) // the pattern is valid
 	return slices.ContainsFunc(links, func(link string) bool {
 		target, _ := os.Readlink(link) // it may be closed
-		inode, isSocket := strings.CutPrefix(target, "socket:[")
-		return isSocket && slices.Contains(inodes, strings.TrimSuffix(inode, "]"))
+		return target == "socket:["+inode+"]"
 	})
 }

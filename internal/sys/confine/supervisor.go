@@ -47,6 +47,7 @@ type Supervisor struct {
 type Contacts struct {
 	Violations []Violation
 	Servers    []string // their addresses
+	Refused    []string // the addresses beyond a Gateway
 	Signals    []string // that were not sent
 }
 
@@ -99,6 +100,9 @@ func (s *Supervisor) decide(call seccomp.Call) seccomp.Decision {
 		s.contacts.Signals = withNew(s.contacts.Signals, stray)
 		return seccomp.Decision{Skips: stray != ""}
 	}
+	if namesPeer(call.Number) && s.border.Gateway != nil {
+		return s.guard(call, peerOf(call))
+	}
 	if namesPeer(call.Number) {
 		s.connect(peerOf(call))
 		return seccomp.Decision{}
@@ -122,9 +126,10 @@ func (s *Supervisor) decide(call seccomp.Call) seccomp.Decision {
 
 func (s *Supervisor) connect(p peer) {
 	s.reveal(p.path)
-	isOwn := func(path string) bool { return s.created[path] }
-	s.contacts.Servers = withNew(s.contacts.Servers, p.server(s.launcher.Process.Pid, isOwn))
+	s.contacts.Servers = withNew(s.contacts.Servers, p.server(s.launcher.Process.Pid, s.hasCreated))
 }
+
+func (s *Supervisor) hasCreated(path string) bool { return s.created[path] }
 
 func (s *Supervisor) reveal(path string) {
 	if s.border.Overlay != nil && path != "" {
@@ -173,6 +178,7 @@ type Job struct {
 type Result struct {
 	Status syscall.WaitStatus
 	Output []string // the last lines
+	Error  string   // the message in its output that explains a failure, if there is one
 	Contacts
 }
 
@@ -197,7 +203,7 @@ func (s *Supervisor) Start(c Command, hook Hook) (*Job, error) {
 		if err = errors.Join(err, s.replies.Decode(&ended)); err != nil {
 			j.err = fmt.Errorf("the parent process of the command has ended: %w", err)
 		}
-		j.result = Result{exited.Status, ended.Output, s.setHook(nil)}
+		j.result = Result{Status: exited.Status, Output: ended.Output, Error: ended.Message, Contacts: s.setHook(nil)}
 	}()
 	return j, nil
 }

@@ -11,6 +11,7 @@ type Request struct {
 	Offset      int    // where it begins in the data, or 0 if it began in earlier data
 	IsHandshake bool   // it sets the connection up
 	IsRead      bool   // it evidently changes nothing; a guess that is only good for priorities and time limits
+	MayCommit   bool   // in SQL: it ends a transaction that has written, or may write outside one
 	IsOneWay    bool   // the server does not respond to it
 	Stream      uint32 // 0 unless the connection carries independent requests, each of which the client can cancel
 

@@ -10,6 +10,7 @@ const (
 
 // The flags of the server's status.
 const (
+	mysqlAutocommit         = 0x002
 	mysqlMoreResults        = 0x008
 	mysqlCursorExists       = 0x040
 	mysqlNoBackslashEscapes = 0x200
@@ -151,6 +152,7 @@ func (d *mysqlDecoder) readStatus() uint64 {
 	}
 	status := fields.fixed(2)
 	d.errors.noteStatus(status, affectedRows)
+	d.session.isInTransaction = status&mysqlInTransaction != 0 || status&mysqlAutocommit == 0
 	d.session.dialect.hasBackslashEscapes = status&mysqlNoBackslashEscapes == 0
 	return status
 }

@@ -100,9 +100,3 @@ func (t *sqlState) endTransaction() {
 	t.hasWritten = false
 	t.hasSavepoint = false
 }
-
-// run follows a statement that the client executes.
-func (s *sqlSession) run(next statement) statement {
-	s.state.note(next)
-	return s.transaction.run(next)
-}

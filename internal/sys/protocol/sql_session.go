@@ -34,6 +34,7 @@ type statement struct {
 	effect     effect
 	takesRows  bool // from the client, as COPY FROM does
 	isBoundary bool // it begins or aborts a transaction
+	mayCommit  bool // see Request
 
 	risk       sqlRisk
 	hasSeveral bool   // it stands for a query with several statements
@@ -43,7 +44,7 @@ type statement struct {
 func (s statement) request() Request {
 	return Request{
 		Name: s.name, IsHandshake: s.effect == setsUp, IsRead: s.effect == controls || s.effect == reads,
-		Cancels: s.cancels, sent: s.sent, obstacle: s.obstacle,
+		MayCommit: s.mayCommit, Cancels: s.cancels, sent: s.sent, obstacle: s.obstacle,
 	}
 }
 
@@ -117,6 +118,8 @@ type sqlSession struct {
 	dialect  sqlDialect
 	prepared statementTable
 	state    sqlState
+
+	isInTransaction bool // a write waits for a COMMIT
 }
 
 func (s *sqlSession) lexer(query string) sqlLexer {
@@ -137,9 +140,11 @@ func (s *sqlSession) runQuery(query string) statement {
 	chosen := s.run(s.parseNext(&l))
 	for l.nextStatement() {
 		next := s.run(s.parseNext(&l))
+		mayCommit := chosen.mayCommit || next.mayCommit
 		if next.effect > chosen.effect {
 			chosen = next
 		}
+		chosen.mayCommit = mayCommit
 		chosen.hasSeveral = true
 	}
 	if chosen.hasSeveral {

@@ -15,6 +15,7 @@ import (
 type conn struct {
 	proxy   *Proxy
 	link    Link
+	number  int
 	client  *net.TCPConn
 	dial    Dial
 	ended   <-chan struct{}    // closed after a reset
@@ -140,6 +141,11 @@ func (c *conn) receiveRequests() {
 		next := c.tracker.fromClient(data, c.openHits.Load() > 0)
 		lastSent = next.arrived
 		c.proxy.record(c, next)
+		if observe := c.proxy.Observer; observe != nil {
+			for _, m := range next.marks {
+				observe(c.link, c.number, &m.Request)
+			}
+		}
 		c.requests.push(next)
 	}
 }

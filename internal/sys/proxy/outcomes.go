@@ -91,6 +91,9 @@ func (h *hit) resetServer() {
 func (h *hit) disconnect() {
 	h.resetServer()
 	h.follow()
+	if before := h.rule.rule.BeforeDisconnect; before != nil {
+		before()
+	}
 	awaitEmpty(h.conn.client, unsentBytes) // a reset discards them
 	if h.rule.rule.Closes {
 		_ = h.conn.client.Close()

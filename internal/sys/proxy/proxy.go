@@ -17,14 +17,19 @@ type Link struct{ From, To int }
 // Dial connects to the node at the other end of a link.
 type Dial func(context.Context) (*net.TCPConn, error)
 
+// Observer gets each request before any stage does, and delays it until it returns. The number tells connections apart.
+type Observer func(link Link, connection int, q *protocol.Request)
+
 // Proxy relays connections, unchanged unless it has a Fault or a Rule. Its zero value is ready for use.
 type Proxy struct {
+	Observer Observer // may be nil; it must not change after the first connection
 	bypassed Bypassed // nil if all connections pass
 
 	mu       sync.Mutex // guards the fields below and those of connections and faults that say so
 	stages   []*stage   // the active ones, oldest first
 	conns    map[*conn]struct{}
 	messages map[Link]int64 // that clients have sent
+	opened   int            // connections so far
 	closed   bool
 	tasks    sync.WaitGroup // one for each connection
 
@@ -66,6 +71,8 @@ func (p *Proxy) Relay(client *net.TCPConn, link Link, dial Dial) {
 	if p.catalogs[link] == nil {
 		p.catalogs[link] = &protocol.Catalog{}
 	}
+	p.opened++
+	c.number = p.opened
 	p.conns[c] = struct{}{}
 	p.tasks.Add(1)
 	p.mu.Unlock()

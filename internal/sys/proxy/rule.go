@@ -55,6 +55,11 @@ type Rule struct {
 	Status        int           // of an HTTP error
 
 	Error protocol.ServerError // of ServerError
+
+	// Selects narrows Request down, as to one request that an Observer has seen. It may be nil, and runs with the lock of the proxy.
+	Selects func(*protocol.Request) bool
+	// BeforeDisconnect runs before the caller can learn that a request or a response is lost. It may be nil.
+	BeforeDisconnect func()
 }
 
 // ActiveRule is a rule that a proxy applies.
@@ -129,6 +134,8 @@ func (r *ActiveRule) aimsAt(m mark, d direction) bool {
 	m = m.preferring(r.rule.Request)
 	switch {
 	case r.rule.Outcome.direction() != d, r.isUsedUp(), m.isHit[d], !r.suitsProtocol(m), !r.suitsError(m):
+		return false
+	case r.rule.Selects != nil && !r.rule.Selects(&m.Request):
 		return false
 	case r.rule.Outcome == RequestFailed && m.isPipelined: // the caller would take the error for the response to an earlier request
 		return false

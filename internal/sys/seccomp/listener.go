@@ -36,6 +36,15 @@ type Decision struct {
 	// Admit, if set, runs after the hold and the delay, just before the answer. If it returns a channel, the call waits until that is
 	// closed, and Admit runs again.
 	Admit func() (wait <-chan struct{})
+	// Replace, if set, first changes a descriptor of the caller. If that fails, as before Linux 5.9, the call gets the error.
+	Replace *Replacement
+}
+
+// Replacement puts a file in place of a descriptor of another process. The listener closes its own copy.
+type Replacement struct {
+	File        *os.File
+	Descriptor  int
+	CloseOnExec bool
 }
 
 // Types of linux/seccomp.h.
@@ -56,6 +65,11 @@ type (
 		value int64
 		errno int32 // negative
 		flags uint32
+	}
+	newDescriptor struct {
+		id                       uint64
+		flags                    uint32
+		source, target, ofTarget uint32
 	}
 )
 
@@ -131,6 +145,9 @@ func (l *Listener) serveOne(decide func(Call) Decision) error {
 	followsLost := l.nextID != 0 && n.id != l.nextID
 	l.nextID = n.id + 1
 	d := decide(Call{Number: int(n.data.number), PID: int(n.pid), Args: n.data.args, FollowsLost: followsLost, IsForeign: n.data.arch != arch()})
+	if d.Replace != nil {
+		d.Errno = l.replace(n.id, *d.Replace)
+	}
 	answer := response{id: n.id, value: d.Result, errno: -int32(d.Errno)}
 	if d.Errno == 0 && d.Result == 0 && !d.Skips {
 		answer.flags = unix.SECCOMP_USER_NOTIF_FLAG_CONTINUE
@@ -162,6 +179,25 @@ func (l *Listener) serveOne(decide func(Call) Decision) error {
 		_ = l.respond(answer) // Serve fails too if the listener does not work
 	}()
 	return nil
+}
+
+func (l *Listener) replace(id uint64, r Replacement) (errno syscall.Errno) {
+	defer r.File.Close()
+	raw, err := r.File.SyscallConn() // Fd would make the file block
+	if err != nil {
+		return unix.EBADF
+	}
+	request := newDescriptor{id: id, flags: unix.SECCOMP_ADDFD_FLAG_SETFD, target: uint32(r.Descriptor)}
+	if r.CloseOnExec {
+		request.ofTarget = unix.O_CLOEXEC
+	}
+	_ = raw.Control(func(fd uintptr) { // the file is open
+		request.source = uint32(fd)
+		for errno = unix.EINTR; errno == unix.EINTR; {
+			_, _, errno = unix.Syscall(unix.SYS_IOCTL, uintptr(l.calls), unix.SECCOMP_IOCTL_NOTIF_ADDFD, uintptr(unsafe.Pointer(&request)))
+		}
+	})
+	return errno
 }
 
 // isPending is false for the call of a killed thread. Its files can still be seen for a moment, but the call will never run.

@@ -14,7 +14,7 @@ type Address struct {
 	Nth  int    `json:"nth"`
 }
 
-// Call changes or syncs a file.
+// Call changes or syncs a file. A request to a database has only a name.
 type Call struct {
 	Name  string `json:"call,omitempty"`
 	File  string `json:"file,omitempty"`
@@ -35,6 +35,8 @@ type Call struct {
 // String returns the call for people.
 func (c Call) String() string {
 	switch {
+	case c.File == "": // a request
+		return c.Name
 	case c.To != "":
 		return fmt.Sprintf("%s of %s to %s", c.Name, c.File, c.To)
 	case c.Bytes > 0:

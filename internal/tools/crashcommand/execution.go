@@ -41,6 +41,8 @@ type execution struct {
 	point  Point                     // without a fault for an undisturbed run
 	models map[string]*durable.Model // nil unless the disk loses data
 	opened map[string]bool           // nil unless the paths are needed
+	// ignoresFiles is set if the changes of files are only discarded.
+	ignoresFiles bool
 
 	disk     disk
 	counts   map[Address]int
@@ -100,6 +102,9 @@ func (x *execution) decide(a *filecall.Access) (decision seccomp.Decision) {
 	}
 	if errno := x.space.prepare(a); errno != 0 {
 		return seccomp.Decision{Errno: errno}
+	}
+	if x.ignoresFiles {
+		return seccomp.Decision{Skips: a.Kind == filecall.Syncs || a.Kind == filecall.SyncsAll}
 	}
 	c, isTracked := callOf(a, x.space)
 	if createsName(a.Name) {
@@ -163,6 +168,21 @@ func (x *execution) inject(a *filecall.Access, c Call) seccomp.Decision {
 	return decision
 }
 
+// announceHit reports a fault at a request. From then on, the command has only limits.afterFault.
+func (x *execution) announceHit() {
+	select {
+	case x.hits <- 0:
+	default:
+	}
+}
+
+// kill returns once all processes have ended.
+func (x *execution) kill() {
+	x.isFrozen.Store(true)
+	x.announceHit()
+	<-x.ended
+}
+
 // run returns once all processes have ended.
 func (x *execution) run(ctx context.Context, command confine.Command, l limits) error {
 	began := time.Now()
@@ -173,14 +193,16 @@ func (x *execution) run(ctx context.Context, command confine.Command, l limits) 
 	x.await(ctx, job, l)
 	x.took = time.Since(began)
 	x.isFrozen.Store(true)
-	if x.Result, err = job.Finish(); err != nil {
+	x.Result, err = job.Finish()
+	close(x.ended)
+	if err != nil {
 		return err
 	}
-	close(x.ended)
 	if !wait.IsClosed(x.resumed) {
 		close(x.resumed)
 	}
 	x.Output = each.Map(x.Output, x.space.restore)
+	x.Error = x.space.restore(x.Error)
 	for i, v := range x.Violations {
 		x.Violations[i].Path = x.space.restore(v.Path)
 	}

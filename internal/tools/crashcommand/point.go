@@ -26,6 +26,11 @@ type Point struct {
 	Keeps     string  `json:"keeps,omitempty"`      // what survives a power cut
 	FreeBytes int64   `json:"free_bytes,omitempty"` // of a full disk, when the command starts
 
+	// A point in a database has these in place of a call:
+	Request string `json:"request,omitempty"`
+	Commit  int    `json:"commit,omitempty"` // the number of the commit that the request is, or precedes
+	IsAfter bool   `json:"after,omitempty"`  // the database has carried the request out
+
 	Verdict      metrics.Verdict `json:"verdict"`
 	Reason       string          `json:"reason,omitempty"`
 	Ending       string          `json:"ending"` // of the command, such as "exit status 1"
@@ -39,7 +44,8 @@ type Point struct {
 	Notes    []string  `json:"notes,omitempty"`
 
 	Damage      []Damage `json:"damage,omitempty"`
-	Unsynced    []string `json:"unsynced,omitempty"` // the files from which a power cut has taken something
+	Differences []string `json:"differences,omitempty"` // of the database from that of undisturbed runs
+	Unsynced    []string `json:"unsynced,omitempty"`    // the files from which a power cut has taken something
 	TornAppends []string `json:"torn_appends,omitempty"`
 	Calls       []Call   `json:"calls,omitempty"`
 	Output      []string `json:"output,omitempty"`
@@ -76,11 +82,23 @@ func newPoint(c candidate, calls []Call) Point {
 
 // FaultTitle returns the name of a fault for people.
 func FaultTitle(fault string) string {
-	return cmp.Or(map[string]string{CtrlC: "Ctrl-C", DiskFull: "full disk", DiskError: "failed sync", PowerCut: "power cut"}[fault], fault)
+	titles := map[string]string{
+		CtrlC: "Ctrl-C", DiskFull: "full disk", DiskError: "failed sync", PowerCut: "power cut",
+		LostConnection: "disconnect", ServerError: "server error",
+	}
+	return cmp.Or(titles[fault], fault)
 }
 
 // Moment says when the fault came.
 func (p Point) Moment() string {
+	switch {
+	case p.Fault == ServerError:
+		return fmt.Sprintf("at %q, for commit %d", p.Request, p.Commit)
+	case p.IsAfter:
+		return fmt.Sprintf("after commit %d, %q", p.Commit, p.Request)
+	case p.Request != "":
+		return fmt.Sprintf("before commit %d, %q", p.Commit, p.Request)
+	}
 	text := fmt.Sprint("before the ", p.Call)
 	if p.IsEnd {
 		text = "after the command has ended"

@@ -2,7 +2,6 @@ package crashcommand
 
 import (
 	"cmp"
-	"math/bits"
 	"path/filepath"
 	"slices"
 
@@ -128,7 +127,7 @@ func (p *pageCache) newStates() (states []durable.State) {
 }
 
 // distinctFirst orders points so that a sweep can end early. Calls are alike if they and the calls before them have the same names and
-// similar files. The first and the last of a kind have turn 0. The others halve the gaps: of nine writes, the 5th, then the 3rd and 7th.
+// similar files.
 func distinctFirst(points []candidate, calls []Call, suspects []Address) {
 	type kind struct {
 		call, previous callKind
@@ -142,10 +141,9 @@ func distinctFirst(points []candidate, calls []Call, suspects []Address) {
 		groups[kindOf(p)] = append(groups[kindOf(p)], &points[i])
 	}
 	for _, group := range groups {
-		width := bits.Len(uint(max(0, len(group)-2)))
 		for i, p := range group[:len(group)-1] {
 			if !slices.Contains(suspects, calls[p.call].address) {
-				p.turn = bits.Reverse32(uint32(i)) >> (32 - width)
+				p.turn = crashplan.TurnOf(i, len(group))
 			}
 		}
 	}

@@ -123,6 +123,7 @@ func (s *sweep) addContacts(x *execution) error {
 	r := s.report
 	r.Stopped = withFew(r.Stopped, x.Violations)
 	r.Signals = withFew(r.Signals, x.Signals)
+	r.Refused = withFew(r.Refused, x.Refused)
 	known := len(r.Servers)
 	if r.Servers = withFew(r.Servers, x.Servers); len(r.Servers) == known {
 		return nil

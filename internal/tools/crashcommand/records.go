@@ -13,6 +13,9 @@ import (
 // anyFile is the signature of all damage in a result of 0.7.0.
 const anyFile = "a file is neither old nor new"
 
+// anyDatabase is the signature of the finding for all problems in a database.
+const anyDatabase = "the work is not done once"
+
 // Records returns a record for each point, and one for the doubts, so that the reports of campaigns can read the result.
 func (r *Report) Records() (all []metrics.Record) {
 	for _, p := range r.Points {
@@ -27,6 +30,10 @@ func (r *Report) Records() (all []metrics.Record) {
 func (r *Report) recordOf(p Point) metrics.Record {
 	f := metrics.Finding{Checker: "old_or_new", Verdict: p.Verdict, Gating: true}
 	signature := metrics.Signature(anyFile)
+	if r.System != "" {
+		f.Checker = "undisturbed_run"
+		signature = anyDatabase
+	}
 	if r.Check != "" {
 		f.Checker = "check"
 		signature = failedCheck
@@ -49,6 +56,9 @@ func (r *Report) recordOf(p Point) metrics.Record {
 		}
 		if strings.HasPrefix(string(problem.Signature), damagedFile) {
 			s.Former = anyFile
+		}
+		if strings.HasPrefix(string(problem.Signature), failedRerun+": ") { // an entry may leave out the error
+			s.Former = failedRerun
 		}
 		record.Symptoms = append(record.Symptoms, s)
 	}

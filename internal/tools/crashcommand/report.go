@@ -2,6 +2,7 @@ package crashcommand
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -32,16 +33,19 @@ type Report struct {
 
 	// Place is "overlay" or "copy". Results of 0.7.0 have none.
 	Place    string   `json:"place,omitempty"`
-	Reruns   bool     `json:"reruns,omitempty"`  // the command has run again after each fault
-	Servers  []string `json:"servers,omitempty"` // that the command has talked to
+	Reruns   bool     `json:"reruns,omitempty"`              // the command has run again after each fault
+	Servers  []string `json:"servers,omitempty"`             // that the command has talked to
+	Refused  []string `json:"refused_connections,omitempty"` // to addresses outside the cluster
 	Signals  []string `json:"withheld_signals,omitempty"`
 	Problems []Tally  `json:"problems,omitempty"` // the new ones first
 
 	Stopped []confine.Violation `json:"stopped_changes,omitempty"`
 	Varying []string            `json:"varying_files,omitempty"`
-	Output  []string            `json:"output,omitempty"` // of an undisturbed run that has ended the sweep, or has not exited with 0
+	LeftOut []string            `json:"left_out,omitempty"` // the parts of the database that differ between undisturbed runs
+	Output  []string            `json:"output,omitempty"`   // of an undisturbed run that has ended the sweep, or has not exited with 0
 
 	Calls       int   `json:"calls"`
+	Commits     int   `json:"commits,omitempty"`
 	NeededBytes int64 `json:"needed_bytes"` // of free space
 	Total       int   `json:"crash_points"`
 	KnownFailed int   `json:"known_failed,omitempty"` // further points, whose problems are all known
@@ -82,18 +86,14 @@ func (r *Report) skip(points int, took time.Duration, areRepetitions bool) {
 
 // conclude derives the verdict and the counts from the points.
 func (r *Report) conclude() {
+	faults := r.AllFaults()
 	slices.SortFunc(r.Points, func(a, b Point) int {
-		return slices.Compare([]int{slices.Index(Faults(), a.Fault), a.Number}, []int{slices.Index(Faults(), b.Fault), b.Number})
+		return slices.Compare([]int{slices.Index(faults, a.Fault), a.Number}, []int{slices.Index(faults, b.Fault), b.Number})
 	})
 	r.DurationMS = metrics.Milliseconds(time.Since(r.StartedAt))
 	r.Checked = len(r.Points)
-	r.Rule = "each file must be old, new or saved atomically, no content may get lost, and success means complete output"
-	if r.Check != "" {
-		r.Rule = "the check must pass: " + r.Check
-	}
-	if r.Reruns {
-		r.Rule += "; the next run must work"
-	}
+	r.Reruns = r.Reruns || r.System != ""
+	r.Rule = r.rule()
 	r.tally()
 	r.noteContacts()
 	if r.Unreached*checkedPerUnreached > r.Checked {
@@ -139,6 +139,31 @@ func (r *Report) conclude() {
 	}
 }
 
+func (r *Report) rule() string {
+	rule := "each file must be old, new or saved atomically, no content may get lost, and success means complete output"
+	switch {
+	case r.Check != "":
+		rule = "the check must pass: " + r.Check
+	case r.System != "":
+		rule = "the schema and the data must end as after an undisturbed run"
+	}
+	if r.Reruns {
+		rule += "; the next run must work"
+	}
+	return rule
+}
+
+// worstVerdict leaves out the points whose problems are all known.
+func (r *Report) worstVerdict() metrics.Verdict {
+	verdict := metrics.Pass
+	for _, p := range r.Points {
+		if !p.IsKnown {
+			verdict = metrics.Merge(verdict, p.Verdict)
+		}
+	}
+	return verdict
+}
+
 // tally counts the points of each problem. The points are in their final order.
 func (r *Report) tally() {
 	type key struct {
@@ -165,6 +190,9 @@ func (r *Report) tally() {
 func (r *Report) noteContacts() {
 	if len(r.Servers) > 0 {
 		r.note("%s", ServerWarning(r.Servers))
+	}
+	if len(r.Refused) > 0 {
+		r.note("the command can reach only the cluster, so chaosctl refused its connections to %s", someOf(r.Refused))
 	}
 	if len(r.Signals) > 0 {
 		r.note("chaosctl withheld signals for processes outside the run: %s", someOf(r.Signals))
@@ -233,6 +261,8 @@ func (r *Report) WhyUntried(fault string) string {
 	case !slices.Contains(r.Faults, fault):
 	case fault == DiskFull && r.NeededBytes == 0:
 		return "no point: the command needs no new block"
+	case fault == ServerError && r.Checked+r.Unreached == r.Total && r.Total > 1:
+		return "no point: the command writes no row"
 	case fault == DiskError && r.Checked+r.Unreached == r.Total && r.Total > 1:
 		return "no point: the command syncs no file"
 	}
@@ -242,7 +272,8 @@ func (r *Report) WhyUntried(fault string) string {
 // CompareWith says in the summary of a replay what has become of an earlier failure.
 func (r *Report) CompareWith(earlier *Report) {
 	isLeftOut := func(p Point) bool { return p.Verdict == metrics.Fail && !slices.Contains(r.Faults, p.Fault) }
-	isSameTest := r.Check == earlier.Check && r.KnownFailed == 0 && slices.Equal(r.Ignored, earlier.Ignored) &&
+	isSameTest := r.Check == earlier.Check && r.System == earlier.System && maps.Equal(r.Set, earlier.Set) &&
+		r.KnownFailed == 0 && slices.Equal(r.Ignored, earlier.Ignored) &&
 		r.TearsAppends == earlier.TearsAppends && !slices.ContainsFunc(earlier.Points, isLeftOut)
 	switch {
 	case earlier.Verdict != metrics.Fail:

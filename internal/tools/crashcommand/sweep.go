@@ -114,27 +114,15 @@ func (s *sweep) judge(p *Point, isConfirmed bool) metrics.Verdict {
 
 func (s *sweep) checkPoints(ctx context.Context) error {
 	r := s.report
-	points := slices.DeleteFunc(listPoints(s.baseline.calls), func(c candidate) bool {
-		return !slices.Contains(s.task.Faults, c.fault) || s.task.Point != 0 && c.number != s.task.Point
-	})
+	points := slices.DeleteFunc(listPoints(s.baseline.calls), func(c candidate) bool { return !s.task.selects(c.fault, c.number) })
 	if r.Total = len(points); r.Total == 0 {
-		return errors.New("the command has no crash point with that fault or number")
+		return errNoPoint
 	}
 	distinctFirst(points, s.baseline.calls, s.task.Suspects)
 	began := time.Now()
 	verdict := metrics.Pass
 	for i, c := range points {
-		isOptional := verdict != metrics.Pass || c.turn > 0 && r.Total > fewPoints
-		limit := cmp.Or(s.task.For, MaxTime)
-		if isOptional {
-			limit = cmp.Or(s.task.For, SampleTime)
-		}
-		if s.task.FailFast && verdict == metrics.Fail {
-			r.isPartial = true
-			break
-		}
-		if time.Since(began) > limit {
-			r.skip(len(points)-i, time.Since(began).Round(time.Second), c.turn > 0)
+		if !s.mayGoOn(began, verdict, c.turn, len(points)-i) {
 			break
 		}
 		p, isReached, err := s.checkPoint(ctx, newPoint(c, s.baseline.calls))
@@ -155,6 +143,27 @@ func (s *sweep) checkPoints(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+var errNoPoint = errors.New("the command has no crash point with that fault or number")
+
+// mayGoOn takes the verdict so far and the turn of the next point. If it returns false, the report says why the rest is left.
+func (s *sweep) mayGoOn(began time.Time, verdict metrics.Verdict, turn uint32, remaining int) bool {
+	r := s.report
+	isSampled := turn > 0 && r.Total > fewPoints
+	limit := cmp.Or(s.task.For, MaxTime)
+	if verdict != metrics.Pass || isSampled {
+		limit = cmp.Or(s.task.For, SampleTime)
+	}
+	switch {
+	case s.task.FailFast && verdict == metrics.Fail:
+		r.isPartial = true
+	case time.Since(began) > limit:
+		r.skip(remaining, time.Since(began).Round(time.Second), turn > 0)
+	default:
+		return true
+	}
+	return false
 }
 
 func (s *sweep) checkPoint(ctx context.Context, planned Point) (p Point, isReached bool, err error) {

@@ -1,4 +1,5 @@
-// Package crashcommand interrupts a command at each call that changes a file, and judges what is left.
+// Package crashcommand interrupts a command at each call that changes a file, and judges what is left. With a cluster, it
+// interrupts the command at each commit instead, and judges the database: see databaseSweep.
 //
 // Undisturbed runs give the calls, and the new content of each file. They run on an overlay of the user's files, or else in a copy. Each
 // crash point then discards all changes, and runs the command with one fault. The hook on calls and the disk model are those of services.
@@ -13,6 +14,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -25,6 +27,7 @@ import (
 	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/overlay"
 	"chaosctl/internal/sys/workcopy"
+	"chaosctl/internal/tools/up"
 	"chaosctl/metrics"
 	"chaosctl/reports"
 	"chaosctl/runner/event"
@@ -37,10 +40,10 @@ const (
 	DiskFull  = crashplan.DiskFull
 	DiskError = crashplan.DiskError
 	PowerCut  = crashplan.PowerCut
-)
 
-// Faults returns all faults, the mildest first.
-func Faults() []string { return []string{CtrlC, Kill, DiskFull, DiskError, PowerCut} }
+	LostConnection = crashplan.LostConnection
+	ServerError    = crashplan.ServerError
+)
 
 // SucceededVariable is 1 for a check if the command had reported success, and otherwise 0.
 const SucceededVariable = "CHAOS_SUCCEEDED"
@@ -57,6 +60,9 @@ const (
 type Settings struct {
 	Command []string `json:"command"`
 	Check   string   `json:"check,omitempty"`
+	// System is the description of the cluster whose database is judged in place of the files. Set has its settings.
+	System string            `json:"system,omitempty"`
+	Set    map[string]string `json:"set,omitempty"`
 	// Source is the user's folder without links. Alias is its path in the user's shell.
 	Source       string                 `json:"source"`
 	Alias        string                 `json:"source_alias,omitempty"`
@@ -71,6 +77,14 @@ type Settings struct {
 	For          time.Duration          `json:"for_ns,omitempty"`
 }
 
+// AllFaults returns those that suit the kind of sweep, in the order of a result. For files, the mildest comes first.
+func (s Settings) AllFaults() []string {
+	if s.System != "" {
+		return []string{Kill, LostConnection, ServerError}
+	}
+	return []string{CtrlC, Kill, DiskFull, DiskError, PowerCut}
+}
+
 // CommandLine returns the command for a shell.
 func (s Settings) CommandLine() string {
 	return strings.Join(each.Map(s.Command, reports.ShellQuote), " ")
@@ -79,6 +93,7 @@ func (s Settings) CommandLine() string {
 // Task is one sweep.
 type Task struct {
 	Settings
+	Cluster  *up.Saved // of System
 	Env      []string
 	Input    []byte
 	Dir      string // of the results
@@ -89,6 +104,11 @@ type Task struct {
 	Suspects []Address
 	// WhyNoOverlay is set by Run if the host has none.
 	WhyNoOverlay string
+}
+
+// selects reports whether a point is to be checked.
+func (t Task) selects(fault string, number int) bool {
+	return slices.Contains(t.Faults, fault) && (t.Point == 0 || t.Point == number)
 }
 
 // usersTemp returns the folder in which the command would keep its temporary files.
@@ -194,12 +214,16 @@ func serve(ctx context.Context, encoded []byte, parent *child.Parent) error {
 	if err := s.progress(Progress{Place: report.Place}); err != nil {
 		return err
 	}
-	if err := s.run(ctx); ctx.Err() != nil {
+	run := s.run
+	if t.Cluster != nil {
+		run = (&databaseSweep{sweep: &s}).run
+	}
+	if err := run(ctx); ctx.Err() != nil {
 		report.doubt("the sweep was interrupted")
 	} else if err != nil {
 		report.doubt("%v", err)
 	}
-	if t.needsCopy() {
+	if t.needsCopy() && t.Cluster == nil {
 		report.note("the command ran in a copy (%s): %s", cmp.Or(t.WhyNoOverlay, "--no-overlay"), copyLimits)
 	}
 	report.conclude()

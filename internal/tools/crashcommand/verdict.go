@@ -17,6 +17,7 @@ import (
 type Problem struct {
 	Signature metrics.Signature `json:"signature"` // for a file of known failures
 	File      string            `json:"file,omitempty"`
+	Table     string            `json:"table,omitempty"`
 	Reason    string            `json:"reason"`
 	IsKnown   bool              `json:"known,omitempty"`
 }

@@ -53,6 +53,7 @@ type workspace struct {
 	place
 	scope
 	supervisor *confine.Supervisor
+	gateway    *gateway // nil without a cluster
 
 	command, check confine.Command
 }
@@ -81,6 +82,12 @@ func newWorkspace(t Task) (w *workspace, err error) {
 		return nil, err
 	}
 	w.ignored = slices.Concat(each.Map(t.Ignored, w.patternsOf)...)
+	if t.Cluster != nil {
+		w.gateway = &gateway{cluster: *t.Cluster}
+		w.gateway.open(nil)
+		border.Gateway = w.gateway
+		own = append(own, t.Cluster.Env...)
+	}
 	env := withVariables(each.Map(t.Env, w.adapt), own)
 	dir := w.current(t.Source)
 	w.check = confine.Command{Args: []string{"/bin/sh", "-c", w.adapt(script)}, Env: env, Dir: dir, Input: os.DevNull}

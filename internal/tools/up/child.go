@@ -43,6 +43,7 @@ type task struct {
 	Loopback []string // of hostPorts
 	Command  command
 	Serves   bool // as Options.Serves
+	Saves    bool
 }
 
 // report is the step of an event. It has one of its fields.
@@ -142,6 +143,11 @@ func (h *host) run(ctx context.Context, catalog *live.Catalog) (err error) {
 	if err != nil {
 		return err
 	}
+	if h.Saves {
+		if err := session.Save(ctx); err != nil {
+			return err
+		}
+	}
 	if err := h.openLocalhost(ctx, session, nodes); err != nil {
 		return err
 	}
@@ -201,7 +207,7 @@ func (h *host) newSession(ctx context.Context, catalog *live.Catalog, opened lab
 	h.callers = callers.New(h.caller.do)
 	config := live.Config{
 		Blueprint: b, Catalog: catalog, Settings: c.Settings, Dir: h.Dir, Logs: privatetmp.OnHost(h.Logs), Loopback: h.Loopback,
-		Redactor: h.parent.Redactor, Callers: h.callers, IsOutside: h.isServedFromOutside(),
+		Redactor: h.parent.Redactor, Callers: h.callers, IsOutside: h.isServedFromOutside(), IsSaved: h.Saves,
 		UpdatePorts: func() {
 			h.follower.update()
 			_ = portguard.Check(ctx) // it also updates the relays of the plain lab; a conflict ends the run
@@ -223,8 +229,11 @@ func (h *host) runCommand(ctx context.Context, nodes api.Cluster, targets, env [
 	}
 	cmd := h.Command.build(h.streams)
 	env = append(env, proxyExceptions(cmd.Env, nodes)...)
+	if h.Saves {
+		return h.serve(ctx, describeSaved(session, nodes, env))
+	}
 	if h.Serves {
-		return h.serve(ctx, env)
+		return h.serve(ctx, describeServed(env))
 	}
 	cmd.Env = slices.Concat(cmd.Env, env)
 	cmd.Env = append(cmd.Env, clientVariables(cmd.Env, h.Dir)...)
@@ -237,14 +246,18 @@ func (h *host) runCommand(ctx context.Context, nodes api.Cluster, targets, env [
 	return nil
 }
 
-// serve writes the variables to the user's stdout. An event would have their secrets redacted.
-func (h *host) serve(ctx context.Context, env []string) error {
+func describeServed(env []string) api.Served {
 	variables := map[string]string{}
 	for _, entry := range env {
 		name, value, _ := strings.Cut(entry, "=")
 		variables[name] = value
 	}
-	if err := json.NewEncoder(h.streams[syscall.Stdout]).Encode(api.Served{Env: variables}); err != nil {
+	return api.Served{Env: variables}
+}
+
+// serve writes a description of the cluster to the user's stdout. An event would have its secrets redacted.
+func (h *host) serve(ctx context.Context, description any) error {
+	if err := json.NewEncoder(h.streams[syscall.Stdout]).Encode(description); err != nil {
 		return fmt.Errorf("print the variables: %w", err)
 	}
 	<-ctx.Done()

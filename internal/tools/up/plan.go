@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 
+	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/runner"
@@ -49,6 +50,9 @@ func (p *Plan) Service() system.Kind { return p.catalog.Service }
 
 // SharesHost reports whether the command runs on the network of the host.
 func (p *Plan) SharesHost() bool { return p.catalog.Place.SharesHost }
+
+// Host returns the host of the nodes, for further checks.
+func (p *Plan) Host() lab.Host { return p.catalog.Place.Host }
 
 // Preflight returns why this host cannot run the nodes, and notes the faults that it cannot inject. Call it before Run.
 func (p *Plan) Preflight(ctx context.Context) error {

@@ -40,6 +40,8 @@ type Options struct {
 	Progress func(line string)    // about what the start of the nodes waits for
 	Ready    func(api.Cluster)    // is called before the command starts
 	Warn     func(problem string) // gets a crash that the command has not seen
+
+	saves bool // with Serves, stdout gets a Saved
 }
 
 // Run starts the cluster and the command, and returns the exit status of that as a shell would. The end of ctx kills all. An
@@ -66,7 +68,7 @@ func (p *Plan) Run(ctx context.Context, o Options) (status int, err error) {
 	defer console.close()
 	t := task{
 		Campaign: p.Campaign, Refused: p.catalog.Refused, Dir: filepath.Join(root, randomName()), Logs: o.Logs,
-		Command: newCommand(o, console.isTerminal()), Serves: o.Serves,
+		Command: newCommand(o, console.isTerminal()), Serves: o.Serves, Saves: o.saves,
 	}
 	if err := writeClients(t.Dir, o.Executable); err != nil {
 		return 0, fmt.Errorf("write the fixture for pytest: %w", err)

@@ -34,6 +34,12 @@ func (c Client) Reset(ctx context.Context) (Cluster, error) {
 	return call[Cluster](ctx, c, http.MethodPost, "/reset", "")
 }
 
+// Restore returns a cluster of crash-points to the data of its start. That of chaosctl up has no such route.
+func (c Client) Restore(ctx context.Context) error {
+	_, err := call[struct{}](ctx, c, http.MethodPost, "/restore", "")
+	return err
+}
+
 // Start starts faults, which end with this process at the latest. Shared ones are meant for any caller, and not for one test.
 func (c Client) Start(ctx context.Context, faults string, isShared bool) (Started, error) {
 	return call[Started](ctx, c, http.MethodPost, fmt.Sprintf("/faults?pid=%d&shared=%t", os.Getpid(), isShared), faults)

@@ -17,22 +17,28 @@ import (
 
 func (d *deployment) describe(ctx context.Context) api.Cluster {
 	var c api.Cluster
-	for i, n := range d.harness.Cluster.Nodes() {
-		node := api.Node{Node: i, Role: d.Catalog.roles.Of(i).Name, Running: n.Running(), Log: filepath.Join(d.dir, history.NodeName(i)+".log")}
-		node.Host, node.Port = d.endpoint(i, d.addressForTests(i))
-		if node.Port != 0 {
-			node.Address = net.JoinHostPort(node.Host, strconv.Itoa(node.Port))
-			node.Loopback = node.Address
-		}
-		if node.Port != 0 && d.Loopback != nil {
-			node.Loopback = d.Loopback[i]
-		}
-		c.Nodes = append(c.Nodes, node)
+	for i := range d.configs {
+		c.Nodes = append(c.Nodes, d.describeNode(i))
 	}
 	if primary, err := d.askPrimary(ctx); err == nil {
 		c.Primary = &primary
 	}
 	return c
+}
+
+func (d *deployment) describeNode(i int) api.Node {
+	node := api.Node{
+		Node: i, Role: d.Catalog.roles.Of(i).Name, Running: d.keeper.node(i).Running(), Log: filepath.Join(d.dir, history.NodeName(i)+".log"),
+	}
+	node.Host, node.Port = d.endpoint(i, d.addressForTests(i))
+	if node.Port != 0 {
+		node.Address = net.JoinHostPort(node.Host, strconv.Itoa(node.Port))
+		node.Loopback = node.Address
+	}
+	if node.Port != 0 && d.Loopback != nil {
+		node.Loopback = d.Loopback[i]
+	}
+	return node
 }
 
 // addressForTests returns where the tests reach a node, in the form of cluster.NodeConfig.Addresses.

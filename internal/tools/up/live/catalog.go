@@ -143,6 +143,13 @@ func (c *Catalog) Preflight(ctx context.Context) {
 	}
 }
 
+// RefuseAll leaves the nodes unprepared for every kind.
+func (c *Catalog) RefuseAll(reason string) {
+	for _, k := range c.kinds {
+		c.Refused[k.Spec.Name] = &fault.UnsupportedError{Fault: k.Spec.Name, Reason: reason}
+	}
+}
+
 func (c *Catalog) refuse(f fault.Fault, err error) {
 	refusal, ok := errors.AsType[*fault.UnsupportedError](err)
 	if !ok {

@@ -44,6 +44,9 @@ func Handler(ctx context.Context, s *Session, token string) http.Handler {
 	route("POST /faults", func(r *http.Request) (any, error) { return serveStart(ctx, s, r) })
 	route("DELETE /faults", func(r *http.Request) (any, error) { return serveHeal(ctx, s, r) })
 	route("DELETE /faults/{id}", func(r *http.Request) (any, error) { return serveHeal(ctx, s, r) })
+	if s.config.IsSaved {
+		route("POST /restore", func(*http.Request) (any, error) { return struct{}{}, s.Restore(ctx) })
+	}
 	route("/", func(*http.Request) (any, error) { return nil, unknownRoute() })
 	routes := http.StripPrefix("/"+token, mux)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -35,6 +35,7 @@ type Config struct {
 
 	Callers     *callers.Registry // may be nil
 	IsOutside   bool              // the tests run outside the sandbox: they use Loopback, and their pids mean nothing here
+	IsSaved     bool              // the API has a route for Restore, which only chaosctl itself calls
 	UpdatePorts func()            // precedes each response, so that the test finds the ports of the nodes as they are; may be nil
 }
 

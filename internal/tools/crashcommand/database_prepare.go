@@ -1,0 +1,148 @@
+package crashcommand
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"chaosctl/internal/sys/sqlstate"
+	"chaosctl/internal/sys/wait"
+)
+
+const (
+	// FirstRunTimeout bounds the first run on a database, whose duration nothing predicts.
+	FirstRunTimeout = 10 * time.Minute
+	// hangFactor times the duration of the first run must pass before a later one counts as hanging.
+	hangFactor = 10
+)
+
+// prepare learns what undisturbed runs do to the database.
+func (d *databaseSweep) prepare(ctx context.Context) (err error) {
+	d.limits = limits{total: cmp.Or(d.task.Timeout, FirstRunTimeout), afterExit: cmp.Or(d.task.Timeout, minPatience)}
+	if err := d.rewind(ctx); err != nil {
+		return err
+	}
+	start, err := sqlstate.Read(ctx, d.task.Cluster.Servers)
+	if err != nil {
+		return fmt.Errorf("read the database: %w", err)
+	}
+	d.comparison = sqlstate.NewComparison(start, d.isIgnored)
+	wait.Sleep(ctx, clockStep) // so that new times differ from those of the setup
+	if d.once, err = d.runCommand(ctx, Point{}, d.newLog()); err != nil {
+		return err
+	}
+	d.prepared = time.Now()
+	if err := d.requireUsable(d.once); err != nil {
+		return err
+	}
+	d.limits.total = cmp.Or(d.task.Timeout, DefaultTimeout+hangFactor*d.once.took)
+	d.limits.afterFault = cmp.Or(d.task.Timeout, minPatience+slowdown*d.once.took)
+	if d.task.Check != "" {
+		check, err := d.check(ctx, true)
+		if err == nil {
+			err = d.require(check, check.hasSucceeded(), "the check fails after an undisturbed run")
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if d.twice, err = d.runCommand(ctx, Point{}, d.newLog()); err != nil {
+		return err
+	}
+	if _, err := d.learnVariation(ctx, false); err != nil {
+		return err
+	}
+	if d.task.Check == "" && len(d.comparison.Differences(start, d.once.state)) == 0 {
+		d.report.Output = d.once.Output
+		return errors.New("the command changes nothing in the database that can be compared; let setup fill in data for it to work on")
+	}
+	return nil
+}
+
+// requireUsable returns why the first run gives no points.
+func (d *databaseSweep) requireUsable(r *databaseRun) error {
+	if !r.hasReached {
+		d.report.note("the command has not connected to the cluster; it finds that at localhost with the usual port, or at $CHAOS_ADDRESS")
+	}
+	if err := d.require(r.execution, r.hasSucceeded(), "the command fails without a fault"); err != nil {
+		return err
+	}
+	switch {
+	case r.log.isOpaque:
+		return errors.New("the requests of the command cannot be read; turn off TLS and compression for the cluster")
+	case r.log.isFull:
+		return fmt.Errorf("a run makes more than %d requests that change the database: give the command less work", maxCalls)
+	case len(transactionsOf(r.log.requests)) == 0:
+		d.report.Output = r.Output
+		return errors.New("the command commits nothing in the cluster, so nothing was tested")
+	}
+	return nil
+}
+
+// learnVariation makes a further undisturbed run, and reports whether it differs from the first in a new way.
+//
+// It runs at least a second after that one, so that timestamps differ. Each sequence skips some values before the command uses it, as it
+// does after a rollback. So all values that derive from generated ids differ too, even without a foreign key.
+func (d *databaseSweep) learnVariation(ctx context.Context, runsTwice bool) (hasLearned bool, err error) {
+	wait.Sleep(ctx, clockStep-time.Since(d.prepared))
+	again, err := d.runWithGaps(ctx)
+	if err == nil && !again.hasSucceeded() && !d.needsItsIDs {
+		d.needsItsIDs = true
+		again, err = d.runWithGaps(ctx)
+	}
+	if err == nil {
+		err = d.require(again.execution, again.hasSucceeded(), "the command sometimes fails without a fault")
+	}
+	if err != nil {
+		return false, err
+	}
+	hasLearned = d.comparison.Learn(d.once.state, again.state)
+	if !runsTwice {
+		return hasLearned, nil
+	}
+	if again, err = d.runCommand(ctx, Point{}, d.newLog()); err != nil {
+		return false, err
+	}
+	return d.comparison.Learn(d.twice.state, again.state) || hasLearned, nil
+}
+
+func (d *databaseSweep) runWithGaps(ctx context.Context) (*databaseRun, error) {
+	if err := d.rewind(ctx); err != nil {
+		return nil, err
+	}
+	log := d.newLog()
+	if !d.needsItsIDs {
+		var gaps sqlstate.Gaps
+		log.afterMigration = func() { _ = gaps.Make(ctx, d.task.Cluster.Servers) } // the columns of sequences are left out in any case
+		log.afterMigration()
+	}
+	return d.runCommand(ctx, Point{}, log)
+}
+
+// batchColumns number the runs of Knex, Laravel and their like. A second run rightly writes another number than the first would have.
+const batchColumns = "*migrations.batch"
+
+// isIgnored matches the patterns of --ignore against TABLE and TABLE.COLUMN, each with and without the schema.
+func (d *databaseSweep) isIgnored(o sqlstate.Object) bool {
+	_, withoutSchema, _ := strings.Cut(o.Table, ".")
+	var names []string
+	for _, table := range []string{o.Table, withoutSchema} {
+		if table != "" {
+			names = append(names, table)
+		}
+		if table != "" && o.Kind == sqlstate.KindColumn {
+			names = append(names, table+"."+o.Name)
+		}
+	}
+	return slices.ContainsFunc(append([]string{batchColumns}, d.task.Ignored...), func(pattern string) bool {
+		return slices.ContainsFunc(names, func(name string) bool {
+			matches, _ := path.Match(pattern, name) // the command line has checked the pattern
+			return matches
+		})
+	})
+}

@@ -1,0 +1,111 @@
+package crashcommand
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"chaosctl/cluster"
+	"chaosctl/internal/sys/protocol"
+	"chaosctl/internal/sys/proxy"
+	"chaosctl/internal/sys/sqlstate"
+	"chaosctl/internal/sys/wait"
+)
+
+// databaseRun is one run of a command on the cluster.
+type databaseRun struct {
+	*execution
+	log        *requestLog
+	hasReached bool // it has connected to a node
+	// state is that of the databases afterwards.
+	state *sqlstate.State
+}
+
+// rewind returns the files and the nodes to their start.
+func (d *databaseSweep) rewind(ctx context.Context) error {
+	if err := d.space.reset(); err != nil || !d.hasRun {
+		return err
+	}
+	if err := d.task.Cluster.API.Restore(ctx); err != nil {
+		return fmt.Errorf("restore the data of the cluster: %w", err)
+	}
+	return nil
+}
+
+func (d *databaseSweep) newLog() *requestLog {
+	return &requestLog{links: d.space.gateway.links(), counts: map[string]int{}}
+}
+
+// runCommand runs the command with the fault of a point, if that has one, and reads the databases.
+func (d *databaseSweep) runCommand(ctx context.Context, p Point, log *requestLog) (*databaseRun, error) {
+	d.hasRun = true
+	servers := d.task.Cluster.Servers
+	log.wanted = p.Address
+	x := newExecution(d.space, Point{})
+	x.ignoresFiles = true
+	passage := d.space.gateway.open(log.observe)
+	var rule *proxy.ActiveRule
+	var before sqlstate.Activity
+	if p.Fault != "" {
+		before, _ = sqlstate.ReadActivity(ctx, servers) // the read of the state reports a failure
+		rule = passage.proxy.Apply(ruleOf(p, log, x))
+		running, ended := context.WithCancel(ctx)
+		defer ended()
+		if p.Fault != Kill {
+			wait.AfterFunc(running, rule.FirstHit(), x.announceHit)
+		}
+	}
+	err := x.run(ctx, d.space.command, d.limits)
+	passage.close(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if rule != nil {
+		x.isHit = rule.Result().Count > 0
+		awaitEndOfSessions(ctx, servers, before)
+	}
+	r := &databaseRun{execution: x, log: log, hasReached: passage.wasUsed.Load()}
+	if r.state, err = sqlstate.Read(ctx, servers); err != nil {
+		return nil, fmt.Errorf("read the database: %w", err)
+	}
+	return r, d.addContacts(x)
+}
+
+// ruleOf hits the one request that the log finds. A kill ends all processes before they can notice the lost connection.
+func ruleOf(p Point, log *requestLog, x *execution) proxy.Rule {
+	rule := proxy.Rule{
+		Links: log.links, Request: "*", Count: 1, Outcome: proxy.RequestLost,
+		Selects: func(q *protocol.Request) bool { return q == log.found.Load() },
+	}
+	switch {
+	case p.Fault == ServerError:
+		rule.Outcome = proxy.ServerError
+		rule.Error = protocol.AnyError
+	case p.IsAfter:
+		rule.Outcome = proxy.ResponseLost
+	}
+	if p.Fault == Kill {
+		rule.BeforeDisconnect = x.kill
+	}
+	return rule
+}
+
+// awaitEndOfSessions keeps the next run from meeting the locks of the last one. It gives up if other nodes have opened sessions meanwhile.
+func awaitEndOfSessions(ctx context.Context, servers []sqlstate.Server, before sqlstate.Activity) {
+	const interval = 5 * time.Millisecond
+	ctx, cancel := context.WithTimeout(ctx, sessionPatience)
+	defer cancel()
+	_ = cluster.Await(ctx, interval, func(ctx context.Context) error {
+		now, err := sqlstate.ReadActivity(ctx, servers)
+		if err == nil && now.Sessions > before.Sessions {
+			return fmt.Errorf("%d sessions are left", now.Sessions)
+		}
+		return err
+	})
+}
+
+// check runs the user's check on the present data.
+func (d *databaseSweep) check(ctx context.Context, hasSucceeded bool) (*execution, error) {
+	defer d.space.gateway.open(nil).close(ctx)
+	return d.runCheck(ctx, hasSucceeded, nil)
+}

@@ -1,0 +1,3 @@
+name: bank
+roles:
+  db: {system: postgres, setup: psql --file schema.sql}
