@@ -192,7 +192,7 @@ test test-unit test-smoke: NEEDS += ip pgrep python3 curl mke2fs
 test-race-core: NEEDS += ip pgrep python3 curl mke2fs gcc
 test-e2e test-integration test-release test-releases test-race test-sweeps: NEEDS += \
 	nft sshd sudo ip pgrep gcc python3 python3-venv python3-psycopg2 python3-psycopg python3-pytest python3-redis strace mke2fs \
-	shellcheck nodejs npm elvish fish zsh initdb etcd redis-server nats-server curl prometheus systemd-analyze chromium newuidmap \
+	shellcheck nodejs npm elvish fish zsh initdb mariadbd etcd redis-server nats-server curl prometheus systemd-analyze chromium newuidmap \
 	$(call missing_packages,grpc)
 
 # The campaigns of test-smoke mostly wait, so they run beside the unit tests.
@@ -248,7 +248,7 @@ test-long: ## run what .ci/run leaves out: sweeps, older releases, the race dete
 
 # The targets that test-weekly runs. .github/workflows/weekly.yml gives each a job.
 WEEKLY_PARTS := test-accidents test-assertions test-commands test-containers test-judge test-junit test-kernel test-libraries \
-	test-liveness test-protocols test-runtimes test-systems replay-bugs selftest
+	test-liveness test-migrations test-protocols test-runtimes test-systems replay-bugs selftest
 
 .PHONY: test-weekly
 test-weekly: ## run what test-long leaves out too: real services, clients, kernels and bugs; WEEKLY_PARTS selects some
@@ -336,6 +336,23 @@ test-commands: deps build $(TOOLS)/commands/installed ## sweep the crash points 
 bench-commands: NEEDS += python3 python3-venv npm sqlite3 ed rsync gcc
 bench-commands: deps build $(TOOLS)/commands/installed ## sweep 30 everyday commands as an ordinary user, who needs a JDK, cargo and sponge
 	@PATH="$$PATH:$$(go env GOROOT)/bin" test/commands/everyday bin/chaosctl $(TOOLS)/commands
+
+$(TOOLS)/migrations/installed: | deps
+	@/usr/bin/python3 -m venv --clear $(@D)
+	@$(@D)/bin/pip install --quiet --disable-pip-version-check django==5.2.20 alembic==1.20.1 'psycopg[binary]==3.3.11'
+	@npm install --prefix $(@D) --no-audit --no-fund --silent \
+		knex@3.3.0 sequelize@6.37.8 sequelize-cli@6.6.5 node-pg-migrate@7.9.1 pg@8.23.1 mysql2@3.27.0
+	@touch $@
+
+.PHONY: test-migrations
+test-migrations: NEEDS += python3 python3-venv npm initdb mariadbd
+test-migrations: deps build $(TOOLS)/migrations/installed ## kill five migration tools at their commits, and confirm the failures without chaosctl
+	@test/migrations/real-tools bin/chaosctl $(TOOLS)/migrations
+
+.PHONY: bench-migrations
+bench-migrations: NEEDS += initdb mariadbd
+bench-migrations: deps build ## measure what a crash point costs on databases of three sizes
+	@test/migrations/cost bin/chaosctl
 
 .PHONY: test-junit
 test-junit: NEEDS += redis-server

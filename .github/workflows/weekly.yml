@@ -26,6 +26,7 @@ jobs:
           - test-kernel
           - test-libraries
           - test-liveness
+          - test-migrations
           - test-protocols
           - test-runtimes
           - test-systems

@@ -220,6 +220,8 @@ func (env commandSweeper) sweepCommand(c *cli.Context, task crashcommand.Task, e
 			os.RemoveAll(task.Dir)
 			return err
 		}
+		task.Set = plan.Campaign.Set
+		task.Secrets = plan.Campaign.Secrets
 	}
 	env.announceSweep(task)
 	var report *crashcommand.Report

@@ -201,8 +201,8 @@ func (x *execution) run(ctx context.Context, command confine.Command, l limits) 
 	if !wait.IsClosed(x.resumed) {
 		close(x.resumed)
 	}
-	x.Output = each.Map(x.Output, x.space.restore)
-	x.Error = x.space.restore(x.Error)
+	x.Output = each.Map(x.Output, x.space.forReport)
+	x.Error = x.space.forReport(x.Error)
 	for i, v := range x.Violations {
 		x.Violations[i].Path = x.space.restore(v.Path)
 	}

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/input/secret"
 	"chaosctl/internal/runner/crashplan"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/sys/child"
@@ -60,7 +61,7 @@ const (
 type Settings struct {
 	Command []string `json:"command"`
 	Check   string   `json:"check,omitempty"`
-	// System is the description of the cluster whose database is judged in place of the files. Set has its settings.
+	// System is the description of the cluster whose database is judged in place of the files. Set has its settings, apart from secrets.
 	System string            `json:"system,omitempty"`
 	Set    map[string]string `json:"set,omitempty"`
 	// Source is the user's folder without links. Alias is its path in the user's shell.
@@ -93,7 +94,8 @@ func (s Settings) CommandLine() string {
 // Task is one sweep.
 type Task struct {
 	Settings
-	Cluster  *up.Saved // of System
+	Cluster  *up.Saved     // of System
+	Secrets  secret.Values // of System
 	Env      []string
 	Input    []byte
 	Dir      string // of the results

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"syscall"
 
+	"chaosctl/internal/input/secret"
 	"chaosctl/internal/sys/confine"
 	"chaosctl/internal/sys/durable"
 	"chaosctl/internal/sys/each"
@@ -54,6 +55,7 @@ type workspace struct {
 	scope
 	supervisor *confine.Supervisor
 	gateway    *gateway // nil without a cluster
+	redactor   *secret.Redactor
 
 	command, check confine.Command
 }
@@ -69,7 +71,7 @@ func newWorkspace(t Task) (w *workspace, err error) {
 		}
 	}
 	script := stopAtFailedLine(t.Check)
-	w = &workspace{scope: scope{project: t.Source, allowed: t.Allowed}}
+	w = &workspace{scope: scope{project: t.Source, allowed: t.Allowed}, redactor: t.Secrets.Redactor()}
 	if home := variable(t.Env, "HOME"); filepath.IsAbs(home) && Resolve(home) != "/" {
 		w.home = Resolve(home)
 	}
@@ -120,6 +122,9 @@ func withVariables(user, own []string) []string {
 	})
 	return slices.Clip(append(user, own...))
 }
+
+// forReport takes a line of a command's output.
+func (w *workspace) forReport(line string) string { return w.redactor.Text(w.restore(line)) }
 
 // locate returns the name and the role of a path that a command uses.
 func (w *workspace) locate(current string) (string, role) {
