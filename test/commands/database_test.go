@@ -68,6 +68,12 @@ func TestVerdictsOnADatabase(t *testing.T) {
 			fail, "index i of t is missing",
 		},
 		{"blind retry", onPostgres + "--fault lost_connection" + sh(psql+"-c "+raise+" || "+psql+"-c "+raise), fail, "reported success, but table accounts"},
+		{"late retry", onPostgres + "--fault lost_connection --fail-fast" + sh(psql+"-c "+raise+" || { sleep 5; "+psql+"-c "+raise+"; }"), fail, "reported success"},
+		{
+			"commits after a long query",
+			onPostgres + "--fault kill --fail-fast" + sh(psql+`-c "BEGIN; DELETE FROM letters; /* $(seq 9999) */ COMMIT" -c `+raise+" -c "+raise),
+			fail, "wrong data: accounts",
+		},
 		{"ignored error", onPostgres + "--fault server_error" + sh(psql+"-c "+raise+" || true"), fail, "balance (lower in sum)"},
 		{"progress in a file", onPostgres + "--fault kill" + sh("[ -e done ] || { "+psql+"-c "+raise+" && touch done; }"), fail, "wrong data: accounts"},
 		{

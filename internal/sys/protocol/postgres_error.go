@@ -22,7 +22,11 @@ func (d *postgresDecoder) offerErrors(c *cursor, risk sqlRisk, before sqlState) 
 
 // noteReady ends an implicit transaction, unless the client has already sent more.
 func (d *postgresDecoder) noteReady(kind byte, body []byte) {
-	if kind == 'Z' && string(body) == "I" && d.answeredCall() == d.lastCall() {
+	if kind != 'Z' || d.answeredCall() != d.lastCall() {
+		return
+	}
+	d.session.isInTransaction = string(body) != "I"
+	if !d.session.isInTransaction {
 		d.session.state.endTransaction()
 	}
 }

@@ -9,7 +9,7 @@ func (s *sqlSession) run(next statement) statement {
 	ran := s.transaction.run(next)
 	ran.mayCommit = s.mayCommit(ran, hadWritten)
 	if next.isBoundary || next.effect == commits {
-		s.isInTransaction = next.name == "BEGIN" // MySQL's response corrects that if autocommit is off
+		s.isInTransaction = next.name == "BEGIN" // the response corrects that, for example if autocommit is off
 	}
 	return ran
 }

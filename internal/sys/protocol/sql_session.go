@@ -54,6 +54,7 @@ func (s statement) unmasked() string { return cmp.Or(s.sent, s.name) }
 func (s statement) ofLength(length int) statement {
 	if length > maxQuery {
 		s.obstacle = longQuery
+		s.mayCommit = s.mayCommit || s.hasSeveral // its unread part may
 	}
 	return s
 }

@@ -124,8 +124,9 @@ func (d *databaseSweep) runWithGaps(ctx context.Context) (*databaseRun, error) {
 	return d.runCommand(ctx, Point{}, log)
 }
 
-// batchColumns number the runs of Knex, Laravel and their like. A second run rightly writes another number than the first would have.
-const batchColumns = "*migrations.batch"
+// bookkeeping returns the columns of migration tools that vary, although undisturbed runs may not show it. Knex and Laravel number their
+// runs. Flyway and Doctrine note whole milliseconds, which are often equal.
+func bookkeeping() []string { return []string{"*migrations.batch", "*.execution_time"} }
 
 // isIgnored matches the patterns of --ignore against TABLE and TABLE.COLUMN, each with and without the schema.
 func (d *databaseSweep) isIgnored(o sqlstate.Object) bool {
@@ -139,7 +140,7 @@ func (d *databaseSweep) isIgnored(o sqlstate.Object) bool {
 			names = append(names, table+"."+o.Name)
 		}
 	}
-	return slices.ContainsFunc(append([]string{batchColumns}, d.task.Ignored...), func(pattern string) bool {
+	return slices.ContainsFunc(append(bookkeeping(), d.task.Ignored...), func(pattern string) bool {
 		return slices.ContainsFunc(names, func(name string) bool {
 			matches, _ := path.Match(pattern, name) // the command line has checked the pattern
 			return matches

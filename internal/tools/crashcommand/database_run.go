@@ -55,7 +55,11 @@ func (d *databaseSweep) runCommand(ctx context.Context, p Point, log *requestLog
 			wait.AfterFunc(running, rule.FirstHit(), x.announceHit)
 		}
 	}
-	err := x.run(ctx, d.space.command, d.limits)
+	limits := d.limits
+	if !d.hasOutlasted(p.Fault) {
+		limits.afterFault = limits.total // it may retry after ten seconds, and then do its work twice
+	}
+	err := x.run(ctx, d.space.command, limits)
 	passage.close(ctx)
 	if err != nil {
 		return nil, err

@@ -71,6 +71,8 @@ func (p *Point) observeOutcome(o outcome) {
 	p.Calls = first.log.callsAround()
 	p.Ending = first.ending()
 	p.HasSucceeded = first.hasSucceeded()
+	p.hasHung = first.hasHung
+	p.wasCutShort = first.hasHung
 	p.Output = first.Output
 	p.stopped = slices.Clone(first.Violations)
 	if o.next != nil {

@@ -188,8 +188,8 @@ func (s *sweep) checkPoint(ctx context.Context, planned Point) (p Point, isReach
 	return p, isReached, err
 }
 
-// waitsForDisk reports whether the command has outlasted the timeout after an error. Waiting that long again would use up the sweep's time.
-func (s *sweep) waitsForDisk(fault string) bool {
+// hasOutlasted reports whether the command has outlasted the timeout after an error. Waiting that long again would use up the sweep's time.
+func (s *sweep) hasOutlasted(fault string) bool {
 	return slices.ContainsFunc(s.report.Points, func(p Point) bool { return p.Fault == fault && p.hasHung })
 }
 
@@ -200,7 +200,7 @@ func (s *sweep) try(ctx context.Context, p Point, l limits) (_ Point, isReached 
 		return p, false, err
 	}
 	disturbed := l
-	if (p.Fault == DiskFull || p.Fault == DiskError) && !s.waitsForDisk(p.Fault) {
+	if (p.Fault == DiskFull || p.Fault == DiskError) && !s.hasOutlasted(p.Fault) {
 		// An error does not ask the command to end. It may retry for five seconds, give up, and report success.
 		disturbed.afterFault = max(l.afterFault, l.total)
 	}
