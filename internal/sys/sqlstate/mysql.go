@@ -117,9 +117,11 @@ func mysqlDialect() dialect {
 		size:    "SELECT sum(data_length + index_length) FROM information_schema.tables WHERE table_schema" + mysqlOwn,
 		sessions: `SELECT count(*), sum(command <> 'Sleep' OR id IN (SELECT trx_mysql_thread_id FROM information_schema.innodb_trx))
 			FROM information_schema.processlist WHERE id <> connection_id() AND command <> 'Daemon' AND user <> 'system user'`,
+		// MySQL shows no counter for a table that has never had a row.
 		sequences: `SELECT ` + mysqlQuoted + `, concat('SET lock_wait_timeout = 0; ', CASE t.table_type
 				WHEN 'SEQUENCE' THEN concat('DO NEXTVAL(', ` + mysqlQuoted + `, ')')
-				ELSE concat('ALTER TABLE ', ` + mysqlQuoted + `, ' AUTO_INCREMENT = ', t.auto_increment + 7) END)
-			FROM information_schema.tables t WHERE (t.auto_increment IS NOT NULL OR t.table_type = 'SEQUENCE') AND t.table_schema` + mysqlOwn,
+				ELSE concat('ALTER TABLE ', ` + mysqlQuoted + `, ' AUTO_INCREMENT = ', coalesce(t.auto_increment, 1) + 7) END)
+			FROM information_schema.tables t WHERE t.table_schema` + mysqlOwn + `AND (t.table_type = 'SEQUENCE' OR (t.table_schema, t.table_name) IN (
+				SELECT table_schema, table_name FROM information_schema.columns WHERE extra LIKE '%auto_increment%' AND table_schema` + mysqlOwn + `))`,
 	}
 }
