@@ -40,15 +40,16 @@ const defaultRecordFor = 15 * time.Second
 func crashPointsCommand(env Env) *cli.Command {
 	return &cli.Command{
 		Name:      crashPointsName,
-		Usage:     "crash a node or a command at its calls on files, or a migration at its commits, and check what is left",
+		Usage:     "interrupt a command, a migration or one node at each step, and check what is left",
 		ArgsUsage: "[FOLDER | -- COMMAND...]",
-		Description: `The command records a workload on one node, until it has seen rare file operations such as a log rotation. For the flushes
-around those, and for the first ones, it restarts the node on what a power cut would have left, whole and torn.
-With the FOLDER of an earlier run, it uses that recording again.
+		Description: `Without a COMMAND, it tests one node of a service. It records a workload, a recovery and a clean stop, and then
+gives the system calls on files a power cut, a kill, an error and a full disk. After each, the node must start
+with all that it has acknowledged. With the FOLDER of an earlier run, it uses that recording again.
 
 With a COMMAND, it runs that many times in the current folder, and discards all its changes of files. It tries
-Ctrl-C, a kill, a full disk, a failed sync and a power cut at the calls that change a file. The result goes to
-~/.cache/chaosctl, unless --out is given.
+Ctrl-C, a kill and a power cut at the system calls that change a file, a full disk at those that need space, and
+an error at each sync. Of many alike calls, it tries a sample. The result goes to ~/.cache/chaosctl, unless --out
+is given.
 
 With --system and a COMMAND, such as a migration or a batch job, the command can reach only a new cluster. Around
 each commit, it is killed, loses its connection or gets an error. Its next run must succeed, and leave the schema
@@ -69,7 +70,7 @@ EXIT STATUS
 			&cli.StringFlag{Name: flagSystem, Value: env.Registry.Systems[0].Name, Usage: "test `SYSTEM`: a name from chaosctl systems, or a file that describes your own service"},
 			binFlag(), setFlag(),
 			&cli.IntFlag{Name: flagWrites, Value: runner.DefaultWrites, DefaultText: "until rare file operations", Usage: "record `N` writes before the restart, and check every flush"},
-			&cli.DurationFlag{Name: flagFor, Value: defaultRecordFor, Usage: "wait at most `DURATION` for rare file operations; for a command, check points that long, in place of 20s to 5m"},
+			&cli.DurationFlag{Name: flagFor, Value: defaultRecordFor, Usage: "record a service for at most `DURATION`, or check the points of a command for that long", DefaultText: "15s for a service; 20s to 5m for a command"},
 			&cli.IntFlag{Name: flagConcurrency, Value: 1, Usage: "use `N` concurrent clients"},
 			&cli.StringFlag{Name: flagWorkload, Value: catalog.DefaultWorkload, DefaultText: ofSystem(catalog.DefaultWorkload), Usage: "record `WORKLOAD`: one on rows, or the operations of an application"},
 			&cli.StringFlag{Name: flagGuarantees, DefaultText: "those of the system", Usage: "check these `GUARANTEES`"},

@@ -12,12 +12,13 @@ COMMANDS
    minimize      shrink a failure to a reliable reproducer
    replay        run a reproducer, and say whether its failure is fixed
    report        draw the results on web pages
+   crash-points  interrupt a command or a migration, and check what is left
    up            start a cluster for your own tests, which inject the faults
    doctor        list the faults that this host can inject
 
 EXAMPLES
-   chaosctl init my-service.yaml
    chaosctl run --system my-service.yaml
+   chaosctl crash-points --system postgres -- python manage.py migrate
    chaosctl run --fault kill_primary_mid_write --cycles 50   # on ai-memory
 
 Run "chaosctl help all" for all commands, and "chaosctl help COMMAND" for flags.

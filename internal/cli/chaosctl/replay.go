@@ -24,7 +24,7 @@ cycles before it on its cluster. A cycle that had passed runs once, and so does 
 
 EXAMPLES
    chaosctl replay regressions/lost-writes.yaml
-   chaosctl replay regressions/lost-writes.yaml --bin ./fixed-server
+   chaosctl replay regressions/lost-writes.yaml --system fixed-service.yaml
    chaosctl replay runs/nightly --cycle 7 --system my-service.yaml
    chaosctl replay runs/nightly --fault 'partition(for=2s)' --cycle 12
 
