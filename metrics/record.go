@@ -95,6 +95,9 @@ type Record struct {
 	// UnexpectedResponses has the requests with successful responses that broke their expect.
 	UnexpectedResponses []history.ResponseCheck `json:"unexpected_responses,omitempty"`
 
+	// Database is set if the cycle has compared the changes of operations with undisturbed ones.
+	Database *DatabaseComparison `json:"database,omitempty"`
+
 	// Counts has the rows of every node after the first settling, with those of probes. It is nil if count_node0 to 2 say the same.
 	Counts []*int `json:"settled_counts,omitempty"`
 
@@ -207,6 +210,7 @@ func NewRecordWithoutHistograms(info history.CycleInfo, h *history.History, verd
 	r.Liveness = livenessOf(h)
 	r.Notes = limitsOf(x)
 	r.UnexpectedResponses = unexpectedResponses(h)
+	r.Database = databaseComparisonOf(h, info.Cycle)
 	if h.HasRows() {
 		r.measureRows(x)
 	} else {

@@ -47,6 +47,8 @@ type Summary struct {
 
 	Assertions []history.Assertion `json:"assertions,omitempty"` // inside the service, of all cycles
 
+	Database *DatabaseComparison `json:"database,omitempty"` // of all cycles
+
 	StarvedRepeats int           `json:"starved_repeats,omitempty"` // of all cycles
 	Unconfirmed    []Unconfirmed `json:"unconfirmed,omitempty"`
 

@@ -65,6 +65,7 @@ type SummaryBuilder struct {
 	excuses    excuseCounter
 	hangs      hangCounter
 	responses  responseCounter
+	database   databaseCounter
 	search     searchCounter
 	assertions assertionSet
 	failures   failureCounter
@@ -92,6 +93,7 @@ func (b *SummaryBuilder) Add(r Record) {
 	b.excuses.add(r)
 	b.hangs.add(r)
 	b.responses.add(r)
+	b.database.add(r)
 	b.search.add(r)
 	b.failures.add(r)
 	b.repeats.add(r)
@@ -178,6 +180,7 @@ func (b *SummaryBuilder) Summary(facts CampaignInfo) Summary {
 	b.repeats.summarize(&s)
 	addUnconfirmed(&s, facts.Unconfirmed)
 	addRepetitions(&s, facts, b.hasDiskFaults)
+	b.database.summarize(&s)
 	b.responses.summarize(&s)
 	s.OverallPass = s.Verdict == Pass
 	if len(s.Reasons) == 0 && !s.OverallPass {

@@ -37,7 +37,7 @@ func WriteMarkdown(w io.Writer, s metrics.Summary, style Style, limit int) error
 	for _, reason := range reasonsBesideFailures(s) {
 		m.add("- " + markdownText(reason) + "\n")
 	}
-	for _, note := range append(slices.Concat(repetition.Describe(s), s.Notes, s.Search.Describe(), s.DescribeAssertions()), s.DescribeExercised(), s.DescribeExcused()) {
+	for _, note := range append(slices.Concat(repetition.Describe(s), s.Database.Describe(), s.Notes, s.Search.Describe(), s.DescribeAssertions()), s.DescribeExercised(), s.DescribeExcused()) {
 		if note != "" && !slices.Contains(s.Reasons, note) {
 			m.add("- " + markdownText(note) + "\n")
 		}

@@ -40,13 +40,17 @@ func (r result) coverage() []screen.Paragraph {
 	}
 	assertions := append(r.DescribeAssertions(), "")
 	advice, ofLab, notes := r.sortNotes()
-	tested := slices.Concat(faults, []string{listOf("cycles by guarantee: ", exercised), assertions[0]}, r.gates(metrics.Pass))
-	untested := slices.Concat(ofLab, []string{listOf("guarantees: ", unexercised), listOf("not verified: ", unverified)}, missed, assertions[1:])
+	differences, key := r.differences()
+	compared, uncompared := r.Database.DescribeCoverage()
+	tested := slices.Concat(faults, []string{compared, listOf("cycles by guarantee: ", exercised), assertions[0]}, r.gates(metrics.Pass))
+	untested := slices.Concat(ofLab, uncompared, []string{listOf("guarantees: ", unexercised), listOf("not verified: ", unverified)}, missed, assertions[1:])
 	worth := worthCoverage
 	if len(r.problems) > 0 {
 		worth = worthBackground
 	}
 	return []screen.Paragraph{
+		paragraph("Database   ", differences...).Worth(worthCoverage + 2),
+		paragraph(strings.Repeat(" ", labelWidth), key).Worth(worthCoverage + 3),
 		paragraph("Advice     ", advice...).Worth(worthAdvice).Keep(2),
 		paragraph("Replayed   ", repetition.Describe(r.Summary)...).Worth(worthAdvice),
 		paragraph("Known      ", r.known.sentences...).Worth(worthCoverage),
@@ -56,6 +60,16 @@ func (r result) coverage() []screen.Paragraph {
 		paragraph("Outage     ", outage).Worth(worthBackground),
 		paragraph("Notes      ", notes...).Worth(worthCoverage),
 	}
+}
+
+// differences returns the first differences of the database that fail no cycle, and the key that makes them fail.
+func (r result) differences() (first []string, key string) {
+	const most = 3
+	all, key := r.Database.DescribeDifferences()
+	if more := len(all) - most; more > 0 {
+		return append(all[:most], fmt.Sprintf("the details have %d more", more)), key
+	}
+	return all, key
 }
 
 func (r result) sortNotes() (advice, ofLab, others []string) {

@@ -94,7 +94,7 @@ func checkApplication(d *Definition, s *service, m *mistakes) {
 func checkVerdictName(m *mistakes, path, name string) {
 	checkIdentifier(m, path, name)
 	builtin, isBuiltin := check.Find(nil, name)
-	isNewerThanInvariants := builtin.Family == history.Watches || builtin.Family == history.Locks // descriptions may have its name already
+	isNewerThanInvariants := builtin.Family == history.Watches || builtin.Family == history.Locks || name == allOrNothingKey // descriptions may have its name already
 	if slices.Contains(guarantee.Words(), name) {
 		m.add(path, "a guarantee has this name: choose another one")
 	} else if isBuiltin && !isNewerThanInvariants {

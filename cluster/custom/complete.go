@@ -60,6 +60,7 @@ func complete(d *Definition, m *mistakes) {
 	checkHashedKeys(s.requests, m)
 	checkTemplates(s, m)
 	checkApplication(d, s, m)
+	checkAllOrNothing(d, m)
 	checkDrivers(d, s, m)
 	checkSessions(d, s, m)
 	checkFaults(d, s, m)

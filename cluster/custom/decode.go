@@ -126,6 +126,8 @@ func (d *decoder) decode(path string, node ast.Node, target reflect.Value) {
 			d.add(path, "%s must be a number without quotes", describe(node))
 		}
 		*value = number
+	case *allOrNothing:
+		d.allOrNothing(path, node, value)
 	case *Guarantees:
 		d.guarantees(path, node, value)
 	case *[]Operation:

@@ -28,6 +28,8 @@ type requests struct {
 	operations map[string]operationRequests
 	invariants map[string]invariantRequest
 	drivers    map[string]driverRequest
+
+	allOrNothing *allOrNothing // nil if the description lacks the key
 }
 
 // startRequests bring up a node.
@@ -101,6 +103,8 @@ func compileRequests(d *Definition) *requests {
 	attached := cmp.Or(d.Attach, &attachment{})
 	write, afterWrite := c.write(d)
 	r := &requests{
+		allOrNothing: d.AllOrNothing,
+
 		write:      write,
 		afterWrite: afterWrite,
 

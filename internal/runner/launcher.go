@@ -226,6 +226,7 @@ func (s Shard) advance(r *cycle.Runner, number int) {
 		r.Deadline = s.lastStart(number)
 	}
 	r.LoadLimit = s.Limits[number]
+	r.Baselines = s.Baselines
 	r.Patient = s.Purpose != "" && number == s.Last
 	for later := number + 1; later <= min(s.Last, number+r.Reuse-1); later++ {
 		r.Later = append(r.Later, s.scheduleOf(later))

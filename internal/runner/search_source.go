@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"encoding/json"
 	"time"
 
 	"chaosctl/internal/metrics/profile"
@@ -24,6 +25,8 @@ type searchSource struct {
 	hasRecord  bool
 	number     int  // of the next generated cycle; 0 before the first
 	owesSequel bool // so the next numbers are reserved
+
+	baselines json.RawMessage // of the survey
 }
 
 // openCycle has no record yet.
@@ -79,7 +82,7 @@ func (s *searchSource) next() *try {
 
 // begin gives some cycles their numbers, and awaits their records.
 func (s *searchSource) begin(first int, cycles []search.Cycle) generatedCycles {
-	numbered := generatedCycles{Generated: map[int]string{}, Limits: map[int]time.Duration{}}
+	numbered := generatedCycles{Generated: map[int]string{}, Limits: map[int]time.Duration{}, Baselines: s.baselines}
 	for i, c := range cycles {
 		number := first + i
 		numbered.Generated[number] = c.Schedule
@@ -144,6 +147,10 @@ func (s *searchSource) shardOf(schedules []string) Shard {
 // add gives a new record its targets. It also gets the records of an earlier run: those of a resumed campaign, and the late results of
 // its workers.
 func (s *searchSource) add(r *metrics.Record) {
+	if r.Profile != nil && r.Profile.Survey != nil && r.Profile.Survey.Baselines != nil {
+		s.baselines = r.Profile.Survey.Baselines
+		r.Profile.Survey.Baselines = nil
+	}
 	if r.Cycle >= s.number {
 		s.isStored[r.Cycle] = true
 	}

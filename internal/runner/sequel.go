@@ -2,6 +2,7 @@ package runner
 
 import (
 	"context"
+	"encoding/json"
 	"slices"
 	"time"
 
@@ -18,6 +19,8 @@ type generatedCycles struct {
 	Surveyed  []int          `json:"surveyed,omitempty"` // those that record a survey
 	// Limits are the times after which the load of a cycle begins no further round.
 	Limits map[int]time.Duration `json:"limits,omitempty"`
+	// Baselines spare each cluster the undisturbed runs of the survey.
+	Baselines json.RawMessage `json:"baselines,omitempty"`
 }
 
 // sequel lets a shard go on with cycles that depend on the record of its first one. So the cluster of a survey gets the first faults,

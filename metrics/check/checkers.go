@@ -47,6 +47,7 @@ func builtins() []Checker {
 		crashLogChecker(),
 		assertionsChecker(),
 		wrongResponsesChecker(),
+		allOrNothingChecker(),
 		recoveryTimeChecker(),
 		growthChecker(),
 		readYourWritesChecker(),

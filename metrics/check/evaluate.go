@@ -25,6 +25,9 @@ func EvaluateWith(checkers []Checker, h *history.History) (metrics.Verdict, []me
 	if slices.ContainsFunc(h.ResponseChecks, func(c history.ResponseCheck) bool { return c.Always }) {
 		names = append(names, e.builtins[position(All(), wrongResponsesCheck)].Name)
 	}
+	if h.Database != nil && h.Database.IsPromised {
+		names = append(names, e.builtins[position(All(), allOrNothingCheck)].Name)
+	}
 	for _, name := range h.Checkers {
 		isInvariant := slices.ContainsFunc(h.Invariants, func(v history.Invariant) bool { return v.Name == name })
 		hasGivenWay := isInvariant && slices.Contains(names, builtinPrefix+name)

@@ -48,6 +48,9 @@ func invariant(m *model.Model, v history.Invariant) metrics.Finding {
 			return NotTested(beyondPromise)
 		}
 	}
+	if d := m.Database; broken != nil && d != nil && 0 < d.SpoiledFrom && d.SpoiledFrom < broken.Ended {
+		return NotTested("chaosctl has retried an operation without retries, to see whether that completes it")
+	}
 	if broken != nil {
 		return violation(m, v, broken, held)
 	}

@@ -238,6 +238,8 @@ type History struct {
 	Requests []Request `json:"requests,omitempty"`
 	// EarlierPeaks holds, by resource, the samples at which rises ended in earlier cycles on the same cluster.
 	EarlierPeaks map[string][]ResourceUsage `json:"earlier_peaks,omitempty"`
+	// Database is set if the cycle has compared the changes of operations with undisturbed ones.
+	Database *Database `json:"database,omitempty"`
 }
 
 // HasRows reports whether the workload is of the family Rows.

@@ -117,6 +117,9 @@ type Workload struct {
 	// empty.
 	Operations     []string
 	BeginOperation func(name string, c Call) Request
+
+	// BeginAgain repeats an earlier change with its random values: as a retry with its key, or else as a new operation. It may be nil.
+	BeginAgain func(earlier history.Operation, c Call, isRetry bool) Request
 }
 
 // Call identifies an operation.

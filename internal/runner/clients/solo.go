@@ -52,6 +52,24 @@ func (b *Bursts) SendAlone(ctx context.Context, name string, giveUp <-chan struc
 	return op, true
 }
 
+// SendExtra is SendAlone beyond the planned operations. It also runs while those are held.
+func (b *Bursts) SendExtra(ctx context.Context, name string) history.Operation {
+	return b.sendExtra(ctx, b.beginner(name))
+}
+
+// SendAgain is SendExtra for Workload.BeginAgain.
+func (b *Bursts) SendAgain(ctx context.Context, earlier history.Operation, isRetry bool) history.Operation {
+	return b.sendExtra(ctx, func(c load.Call) load.Request { return b.config.Workload.BeginAgain(earlier, c, isRetry) })
+}
+
+func (b *Bursts) sendExtra(ctx context.Context, next func(load.Call) load.Request) history.Operation {
+	b.mu.Lock()
+	call := b.addCall(b.soloClient)
+	r := b.begin(call, next(call))
+	b.mu.Unlock()
+	return b.send(load.WithClient(ctx, call.Client), r)
+}
+
 // beginner returns the function that begins an operation with a name.
 func (l *Load) beginner(name string) func(load.Call) load.Request {
 	w := l.config.Workload

@@ -19,14 +19,15 @@ type progress struct {
 // chain runs the rounds of a schedule with bursts. Those that follow each other at once share their clients, so that a fault waits only
 // for a new acknowledgement, and not for the requests that the last one has left hanging.
 type chain struct {
-	plan   *plan
-	rec    *recorder
-	nodes  *nodeSet
-	faults *faultRunner
-	audit  *audit
-	work   *workChecker
-	guard  *restartGuard
-	survey *surveyor
+	plan     *plan
+	rec      *recorder
+	nodes    *nodeSet
+	faults   *faultRunner
+	audit    *audit
+	work     *workChecker
+	guard    *restartGuard
+	survey   *surveyor
+	database *databaseObserver
 
 	solo soloRounds
 }
@@ -35,10 +36,13 @@ type chain struct {
 func (c *chain) run(ctx context.Context, from progress, part *clients.Part, probes *clients.Probes) (progress, error) {
 	if !c.plan.hasBursts() {
 		err := c.faults.runRound(ctx, from.next, roundLoad{part: part, probes: probes})
+		c.database.cluster.Disturb()
 		return progress{next: from.next + 1, isRushed: c.plan.isRushed(from.next)}, err
 	}
 	bursts, stop := clients.StartBursts(ctx, part, c.plan.schedule.Burst)
 	defer stop()
+	c.database.open(bursts)
+	defer c.database.close()
 	earlierWindows := c.countWindows()
 	soloWindows := earlierWindows         // before the last round
 	if from.isRushed && c.hasNodeDown() { // its restart has failed
@@ -82,8 +86,13 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 			c.clear(soloWindows)
 		}
 		soloWindows = c.countWindows()
-		err := c.faults.runRound(ctx, at.next, roundLoad{part: part, probes: probes, bursts: bursts})
+		err := c.database.observe(ctx, c.plan.schedule.Rounds[at.next], func(ctx context.Context) error {
+			return c.faults.runRound(ctx, at.next, roundLoad{part: part, probes: probes, bursts: bursts})
+		})
 		c.solo.add(c.plan.schedule.Rounds[at.next], c.lastFaultHadEffect())
+		if err == nil && c.database.endsCycle() {
+			return progress{next: len(c.plan.schedule.Rounds)}, nil
+		}
 		at = progress{next: at.next + 1, isRushed: c.plan.isRushed(at.next) && !c.mustSettle(earlierWindows)}
 		if err != nil || !at.isRushed || c.hasNodeDown() {
 			return at, err

@@ -68,8 +68,14 @@ func newCycle(p *plan, d *deployment, past *pastCycles) *cycle {
 		plan: p, rec: rec, nodes: nodes, logs: c.logs, attached: c.attached, duty: duty, liveness: c.liveness, cleanup: c.cleanup,
 		guard: c.guard, prepared: d.faults, operator: diskOperator{plan: p, rec: rec, nodes: nodes},
 	}
-	survey := &surveyor{plan: p, rec: rec, load: c.load, work: c.work, profile: c.profile}
-	c.chain = &chain{plan: p, rec: rec, nodes: nodes, faults: c.faults, audit: c.audit, work: c.work, guard: c.guard, survey: survey}
+	database := &databaseObserver{
+		plan: p, rec: rec, nodes: nodes, load: c.load, audit: c.audit, work: c.work, isAttached: isAttached,
+		knowledge: &past.effects, cluster: &d.compared,
+	}
+	survey := &surveyor{plan: p, rec: rec, load: c.load, work: c.work, profile: c.profile, database: database}
+	c.chain = &chain{
+		plan: p, rec: rec, nodes: nodes, faults: c.faults, audit: c.audit, work: c.work, guard: c.guard, survey: survey, database: database,
+	}
 	c.restarter = &restarter{plan: p, rec: rec, nodes: nodes, observer: c.observer, cleanup: c.cleanup, past: past}
 	c.settler = &settler{
 		plan: p, rec: rec, nodes: nodes, load: c.load, observer: c.observer, lasting: &c.faults.lasting, past: past,

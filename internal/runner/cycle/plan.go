@@ -2,6 +2,7 @@ package cycle
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -38,6 +39,7 @@ type plan struct {
 	observes        profile.Subject
 	mostClients     int
 	fitsLimits      bool
+	baselines       json.RawMessage
 	deadline        time.Time
 	loadLimit       time.Duration
 	control         callhook.Control

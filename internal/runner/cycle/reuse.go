@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"chaosctl/internal/runner/cycle/behaviour"
+	"chaosctl/internal/runner/effects"
 	"chaosctl/internal/runner/liveness"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
@@ -15,12 +16,13 @@ import (
 // deployment is the state that lasts as long as a cluster. With Runner.Reuse, that is several cycles. Each part of a cycle gets only
 // its own field.
 type deployment struct {
-	nodes     clusterState   // of nodeSet
-	logs      logState       // of logScanner
-	faults    preparedFaults // of faultRunner
-	rows      earlierRows    // of rereader
-	inspected inspectedState // of inspector
-	profiled  profiledState  // of profileRecorder
+	nodes     clusterState    // of nodeSet
+	logs      logState        // of logScanner
+	faults    preparedFaults  // of faultRunner
+	rows      earlierRows     // of rereader
+	inspected inspectedState  // of inspector
+	profiled  profiledState   // of profileRecorder
+	compared  effects.Cluster // of databaseObserver
 
 	peaks map[string][]history.ResourceUsage // as History.EarlierPeaks
 
@@ -48,6 +50,7 @@ type pastCycles struct {
 	wasShort          bool  // the last attempt took at most shortCycle
 	read              readCalibration
 	behaviours        behaviour.Known
+	effects           effects.Knowledge
 	served            map[string]liveness.Known // by workload and number of nodes
 
 	driverMargin time.Duration // for which drivers run before and after the faults of a round

@@ -3,6 +3,7 @@ package cycle
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"os"
 	"runtime"
 	"slices"
@@ -84,6 +85,8 @@ type Runner struct {
 	MostClients int
 	// FitsLimits lets a survey wait longer for the workers, because the limits of the later cycles follow from that wait.
 	FitsLimits bool
+	// Baselines are those of profile.Survey, if the campaign has them.
+	Baselines json.RawMessage
 	// Deadline is the time after which a search begins no further round; zero for none.
 	Deadline time.Time
 	// LoadLimit is the time after which a chain of the search begins no further round; 0 for none. It needs a Deadline.
@@ -252,6 +255,7 @@ func (r *Runner) plan(number, attempt int, precededBy []history.Attempt) *plan {
 		observes:    r.Observes,
 		mostClients: r.MostClients,
 		fitsLimits:  r.FitsLimits,
+		baselines:   r.Baselines,
 		deadline:    r.Deadline,
 		loadLimit:   r.LoadLimit,
 		control:     r.control,

@@ -26,11 +26,12 @@ const (
 
 // surveyor measures a service without faults, before the load of a cycle.
 type surveyor struct {
-	plan    *plan
-	rec     *recorder
-	load    *loadDriver
-	work    *workChecker
-	profile *profileRecorder
+	plan     *plan
+	rec      *recorder
+	load     *loadDriver
+	work     *workChecker
+	profile  *profileRecorder
+	database *databaseObserver
 
 	pace workPace
 }
@@ -69,6 +70,11 @@ func (s *surveyor) run(ctx context.Context, bursts *clients.Bursts) {
 	if whole.Began != nil { // otherwise no requests are observed
 		wait.Sleep(ctx, timerTime)
 		whole.Ended = s.profile.mark()
+		survey.Baselines = s.database.survey(ctx)
+		if lag := s.database.unawaitedLag(); lag > timerTime {
+			survey.DeferredMS = lag.Milliseconds()
+			whole.Ended = s.profile.mark()
+		}
 	}
 	survey.Clients = s.capacity(ctx, slowest)
 	s.measureWork(ctx)

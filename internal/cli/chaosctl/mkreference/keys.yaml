@@ -32,6 +32,8 @@
     - [client, "", "a [persistent client](#client), in place of the requests above"]
     - [operations, "", "what the clients of an application [do](#operations); a list stands for `steps`"]
     - [invariants, "", "what must [stay true](#invariants) in an application"]
+    - [all_or_nothing, "differences are listed", "`true` fails [half-done operations](half-done.md); `false` compares nothing"]
+    - [all_or_nothing.except, "", "tables that may differ; all others must not"]
     - [drivers, "", "[your own tests](#drivers), such as a k6 script"]
     - [queue, "", "a [partitioned log](#queue)"]
     - [watch, "", "a [change feed](#watch)"]

@@ -34,6 +34,8 @@ type workload struct {
 
 	// A retry waits until the service has acknowledged a later request. In an outage, all would be used up at once.
 	waiting, due []attempt
+
+	begun map[string]attempt // the last attempt with each key
 }
 
 type attempt struct {
@@ -63,6 +65,8 @@ func start(env load.Env) (load.Workload, error) {
 		IsRead:   func(index int) bool { return w.draw(w.all, w.namespace, index).isRead },
 	}
 	all.BeginOperation = w.beginOperation
+	all.BeginAgain = w.beginAgain
+	w.begun = map[string]attempt{}
 	for _, o := range w.all {
 		if o.Weight > 0 {
 			all.Operations = append(all.Operations, o.Name)
@@ -104,6 +108,20 @@ func (w *workload) begin(c load.Call) load.Request {
 // beginOperation is Workload.BeginOperation.
 func (w *workload) beginOperation(name string, c load.Call) load.Request {
 	return w.request(w.draw(w.named(name), w.namespace, c.Index))
+}
+
+// beginAgain is Workload.BeginAgain. Its retry comes on top of those of the description, which end once it is acknowledged.
+func (w *workload) beginAgain(earlier history.Operation, c load.Call, isRetry bool) load.Request {
+	a := w.begun[earlier.Key]
+	if !isRetry {
+		again := w.draw(w.named(a.Name), w.namespace, c.Index)
+		again.Seed = a.Seed
+		return w.request(again)
+	}
+	hasKey := func(other attempt) bool { return other.Key == a.Key }
+	w.waiting = slices.DeleteFunc(w.waiting, hasKey)
+	w.due = slices.DeleteFunc(w.due, hasKey)
+	return w.request(a)
 }
 
 // named returns the operation with a name, as a list to draw from.
@@ -150,6 +168,7 @@ func (w *workload) perform(ctx context.Context, n cluster.NodeConfig, c applicat
 }
 
 func (w *workload) done(a attempt, op history.Operation) {
+	w.begun[a.Key] = a
 	switch {
 	case a.isRead:
 	case op.Outcome == history.OK:

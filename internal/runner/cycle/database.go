@@ -1,0 +1,257 @@
+package cycle
+
+import (
+	"context"
+	"encoding/json"
+	"net"
+	"slices"
+	"time"
+
+	"chaosctl/internal/metrics/harshness"
+	"chaosctl/internal/runner/clients"
+	"chaosctl/internal/runner/effects"
+	"chaosctl/internal/runner/schedule"
+	"chaosctl/internal/sys/portguard"
+	"chaosctl/internal/sys/sqlstate"
+	"chaosctl/metrics/history"
+	"chaosctl/runner/load/application"
+)
+
+// sampleTimeout bounds one reading of the database.
+const sampleTimeout = 5 * time.Second
+
+// describedApplication is an adapter whose operations may change an SQL database.
+type describedApplication interface {
+	application.Server
+	sqlstate.Provider
+	AllOrNothing() (isCompared, isPromised bool, except []string)
+}
+
+// databaseObserver compares the changes of an operation that runs alone under a fault with its undisturbed ones. It implements
+// effects.Service.
+type databaseObserver struct {
+	plan       *plan
+	rec        *recorder
+	nodes      *nodeSet
+	load       *loadDriver
+	audit      *audit
+	work       *workChecker
+	isAttached bool
+	knowledge  *effects.Knowledge
+	cluster    *effects.Cluster
+
+	observer *effects.Observer // nil if the cycle compares nothing
+	sampler  sqlstate.Sampler
+	bursts   *clients.Bursts
+}
+
+// open precedes a chain. It connects to nothing yet.
+func (d *databaseObserver) open(bursts *clients.Bursts) {
+	d.bursts = bursts
+	app, isApplication := d.plan.server.(describedApplication)
+	if d.observer != nil || !isApplication || d.isAttached || d.load.workload.BeginAgain == nil || d.plan.experiment != nil {
+		return
+	}
+	isCompared, isPromised, except := app.AllOrNothing()
+	// A replay or a trial only asks for the verdict, and would have to learn the baselines on each cluster.
+	isRepetition := d.plan.isGenerated && !d.plan.isHurried
+	d.sampler.Servers = app.SQLServers(d.nodes.configs())
+	if !isCompared || !isPromised && (isRepetition || len(d.sampler.Servers) == 0) {
+		return
+	}
+	for i := range d.sampler.Servers {
+		d.sampler.Servers[i].Dial = func(ctx context.Context, _, address string) (net.Conn, error) {
+			return portguard.Dial(portguard.With(ctx, d.plan.lab), &net.Dialer{}, address)
+		}
+	}
+	if !d.knowledge.IsLearned && d.plan.baselines != nil {
+		_ = json.Unmarshal(d.plan.baselines, d.knowledge) // without them, the cycle learns its own
+	}
+	if len(d.sampler.Servers) == 0 {
+		d.knowledge.IsLearned = true
+		d.knowledge.Problem = "no role is a single server of PostgreSQL, MariaDB or MySQL"
+	}
+	config := d.configOf(app)
+	config.IsPromised = isPromised
+	config.Except = except
+	d.observer = &effects.Observer{Service: d, Config: config, Knowledge: d.knowledge, Cluster: d.cluster}
+}
+
+func (d *databaseObserver) configOf(app application.Server) effects.Config {
+	config := effects.Config{Patience: d.plan.settings.recoveryLimit(), IsOver: d.plan.isOverdue}
+	for _, o := range app.Operations() {
+		if !o.IsRead {
+			config.Operations = append(config.Operations, o.Name)
+		}
+		if o.Retries > 0 {
+			config.Retried = append(config.Retried, o.Name)
+		}
+	}
+	for node := range d.plan.settings.Nodes {
+		role := d.plan.roles.Of(node)
+		isDatabase := slices.ContainsFunc(d.sampler.Servers, func(s sqlstate.Server) bool { return s.Node == node })
+		config.HasWorkers = config.HasWorkers || !role.Serves && role.IsTested() && !isDatabase
+	}
+	invariants := d.invariants()
+	config.HasInvariants = len(invariants) > 0
+	config.AwaitsWork = slices.ContainsFunc(invariants, holdsEventually)
+	return config
+}
+
+func (d *databaseObserver) invariants() []history.Invariant {
+	if d.audit.auditor == nil {
+		return nil
+	}
+	return d.audit.auditor.Invariants()
+}
+
+// close follows a chain. An open connection could delay the stop of the database.
+func (d *databaseObserver) close() {
+	d.sampler.Close()
+	if d.observer != nil {
+		d.observer.Pause()
+	}
+}
+
+// survey learns the baselines, and returns them for the other clusters of the search.
+func (d *databaseObserver) survey(ctx context.Context) json.RawMessage {
+	if d.observer == nil {
+		return nil
+	}
+	d.learn(ctx)
+	text, _ := json.Marshal(d.knowledge) // without them, each cluster learns its own
+	return text
+}
+
+func (d *databaseObserver) learn(ctx context.Context) {
+	if !d.knowledge.IsLearned {
+		d.alone(ctx, func() { d.observer.Learn(ctx) })
+	}
+	d.record()
+}
+
+// unawaitedLag returns the time that the workers need, if no invariant waits for them.
+func (d *databaseObserver) unawaitedLag() time.Duration {
+	if d.observer == nil || d.observer.AwaitsWork {
+		return 0
+	}
+	return d.knowledge.Quiet
+}
+
+func (d *databaseObserver) record() {
+	result := d.observer.Result()
+	d.rec.withHistory(func(h *history.History) { h.Database = result })
+}
+
+// observe runs a round. It compares the database if the round has one operation, and one fault that only hits a request.
+func (d *databaseObserver) observe(ctx context.Context, round schedule.Round, run func(context.Context) error) error {
+	if aim, isAimed := aimOf(round); d.observer == nil || !isAimed || aim.request == "" || !d.rest(ctx) {
+		d.sampler.Close()
+		err := run(ctx)
+		d.skip(round)
+		return err
+	}
+	defer clients.Direct{Load: d.load.clients}.HoldProbes()()
+	defer d.record()
+	d.learn(ctx)
+	var observed *effects.Round
+	d.alone(ctx, func() { observed = d.observer.Begin(ctx, round.Operation()) })
+	if observed == nil {
+		return run(ctx)
+	}
+	earlier := len(d.windows())
+	err := run(observed.Context(ctx))
+	windows := d.windows()[earlier:]
+	if err != nil || len(windows) != 1 || harshness.EndsNodes(windows[0]) || d.nodes.hasUnexplainedExit() {
+		d.skip(round)
+		return err
+	}
+	if windows[0].Effective { // otherwise its operations count as undisturbed
+		d.alone(ctx, func() { observed.End(ctx, windows[0].ID) })
+	}
+	return nil
+}
+
+func (d *databaseObserver) skip(round schedule.Round) {
+	if len(round.Faults) > 0 {
+		d.cluster.Disturb()
+	}
+	if d.observer != nil {
+		d.observer.Pause()
+	}
+}
+
+func (d *databaseObserver) windows() (all []history.FaultWindow) {
+	d.rec.withHistory(func(h *history.History) { all = slices.Clone(h.FaultWindows) })
+	return all
+}
+
+func (d *databaseObserver) rest(ctx context.Context) bool {
+	limited, cancel := context.WithTimeout(ctx, d.plan.settings.recoveryLimit())
+	defer cancel()
+	return d.bursts.Rest(limited)
+}
+
+// alone keeps the liveness check from sending operations.
+func (d *databaseObserver) alone(ctx context.Context, do func()) {
+	suspended, resume := context.WithCancel(ctx)
+	defer resume()
+	if monitor := d.work.liveness.monitor; monitor != nil {
+		monitor.Suspend(suspended)
+	}
+	do()
+}
+
+// endsCycle reports whether a further round would only hide the cause of a failure, or meet a service that no longer works.
+func (d *databaseObserver) endsCycle() bool {
+	return d.observer != nil && (d.observer.HasFailed() || d.cluster.IsSpent && d.plan.isHurried)
+}
+
+// Read implements effects.Service.
+func (d *databaseObserver) Read(ctx context.Context) (*sqlstate.Sample, error) {
+	limited, cancel := context.WithTimeout(ctx, sampleTimeout)
+	defer cancel()
+	return d.sampler.Read(limited)
+}
+
+// Send implements effects.Service.
+func (d *databaseObserver) Send(ctx context.Context, name string) history.Operation {
+	return d.bursts.SendExtra(ctx, name)
+}
+
+// Repeat implements effects.Service.
+func (d *databaseObserver) Repeat(ctx context.Context, like history.Operation) history.Operation {
+	return d.bursts.SendAgain(ctx, like, false)
+}
+
+// Retry implements effects.Service.
+func (d *databaseObserver) Retry(ctx context.Context, failed history.Operation) history.Operation {
+	return d.bursts.SendAgain(ctx, failed, true)
+}
+
+// Ended implements effects.Service.
+func (d *databaseObserver) Ended(since time.Duration) (ended []history.Operation, isIdle bool) {
+	direct := clients.Direct{Load: d.load.clients}
+	isIdle = direct.IsIdle()
+	return direct.Ended(since), isIdle
+}
+
+// InvariantsHold implements effects.Service. An invariant that has never held may only need more load, and does not count.
+func (d *databaseObserver) InvariantsHold(ctx context.Context) bool {
+	since := d.rec.started.Add(d.work.freshFrom)
+	for _, p := range d.work.pending(true) {
+		if p.isJudged && d.audit.ask(ctx, p.Name, p.node, since).IsBroken() {
+			return false
+		}
+	}
+	for _, v := range d.invariants() {
+		isBroken := func(node int) bool { return d.audit.ask(ctx, v.Name, node, since).IsBroken() }
+		if holdsAlways(v) && slices.ContainsFunc(d.audit.nodesOf(v), isBroken) {
+			return false
+		}
+	}
+	return true
+}
+
+// Elapsed implements effects.Service.
+func (d *databaseObserver) Elapsed() time.Duration { return d.rec.elapsed() }

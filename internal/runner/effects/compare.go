@@ -1,0 +1,228 @@
+package effects
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"chaosctl/internal/sys/sqlstate"
+	"chaosctl/metrics/history"
+)
+
+// comparison sets the changes between two samples against one attempt. The other attempts in that time must be acknowledged.
+type comparison struct {
+	*Knowledge
+
+	subject attempt
+	others  []attempt
+	// isDoubtful reports whether work from before the first sample may have added to a table. It may be nil.
+	isDoubtful func(sqlstate.Object) bool
+}
+
+// effect returns the state of each change that the subject should have made. For one that has failed, those are the changes of its
+// last step.
+func (c comparison) effect(found changes) history.Effect {
+	e := history.Effect{Operation: c.subject.ID, Index: c.subject.Index, IsAcknowledged: c.subject.isAcknowledged()}
+	b := c.Baselines[c.subject.ID]
+	for _, q := range sortedQuantities(b.Terms) {
+		own, isKnown := c.withoutOthers(q, found[q])
+		if !isKnown || c.isLeftOut(c.subject.ID, q.place()) {
+			continue
+		}
+		part := history.Part{Place: q.place(), State: c.state(b, q, own)}
+		if part.State == history.PartTwice && q.Measure == rowsAdded && c.hasForeignRows(b, q, found) {
+			part.State = history.PartDone
+		}
+		isDoubtful := c.isDoubtful != nil && c.isDoubtful(q.Table)
+		if part.State != "" && (part.State == history.PartMissing || !isDoubtful) && !slices.Contains(e.Parts, part) {
+			e.Parts = append(e.Parts, part)
+		}
+	}
+	return e
+}
+
+// hasForeignRows reports whether the surplus rows of a table are of another kind than those of the operation. Suppose that it always
+// adds one row to events, whose type is "ordered". A second row with the type "retried" is then no repetition of the first.
+func (c comparison) hasForeignRows(b *baseline, rows quantity, found changes) bool {
+	if b.isLate(rows) { // a worker may not know the second row
+		return false
+	}
+	expectedRows, _ := b.expected(rows, c.subject, b.Steps)
+	foundRows, _ := c.withoutOthers(rows, found[rows])
+	expectedCells := map[string]float64{}
+	foundCells := map[string]float64{}
+	for q := range b.Terms {
+		n, isKnown := c.withoutOthers(q, found[q])
+		if q.Table == rows.Table && q.Measure == cellsSet && isKnown {
+			expected, _ := b.expected(q, c.subject, b.Steps)
+			expectedCells[q.Column] += expected
+			foundCells[q.Column] += n
+		}
+	}
+	for column, n := range expectedCells {
+		if n == expectedRows && foundCells[column] == n && foundRows > n {
+			return true
+		}
+	}
+	return false
+}
+
+// withoutOthers subtracts the changes of the other attempts. That is impossible if two attempts may have met in the same rows.
+func (c comparison) withoutOthers(q quantity, found float64) (own float64, isKnown bool) {
+	for _, other := range c.others {
+		b := c.Baselines[other.ID]
+		n, isKnown := b.expected(q, other, b.Steps)
+		if !isKnown || c.isLeftOut(other.ID, q.place()) || !addsUp(q, c.Baselines[c.subject.ID], b) {
+			return 0, false
+		}
+		found -= n
+	}
+	return found, true
+}
+
+// addsUp reports whether the changes of two operations show as their sum. A cancellation hides the order before it, for example.
+func addsUp(q quantity, subject, other *baseline) bool {
+	has := func(b *baseline, column string, m measure) bool {
+		return b.Terms[quantity{Table: q.Table, Column: column, Measure: m}] != nil
+	}
+	either := func(column string, m measure) bool { return has(subject, column, m) || has(other, column, m) }
+	switch {
+	case either("", rowsAdded) && either("", rowsRemoved):
+		return false
+	case q.Measure.isOfRows():
+		return true
+	case q.Measure == amountRaised, q.Measure == amountLowered:
+		isOpposed := either(q.Column, amountRaised) && either(q.Column, amountLowered)
+		return !isOpposed && !either("", rowsAdded) && (other.Terms[q] != nil || !has(other, q.Column, columnChanged))
+	case q.Measure == columnChanged:
+		return other.Terms[q] == nil && !either("", rowsAdded)
+	}
+	isAlike := other.Terms[q] != nil || !has(other, "", rowsAdded)
+	return isAlike && !either(q.Column, columnChanged)
+}
+
+// state returns "" if a quantity says nothing about the attempt.
+func (c comparison) state(b *baseline, q quantity, found float64) history.PartState {
+	steps := c.subject.steps
+	start := steps - 1
+	if c.subject.isAcknowledged() {
+		steps = b.Steps
+		start = 0
+	}
+	before, _ := b.expected(q, c.subject, start)
+	whole, isKnown := b.expected(q, c.subject, steps)
+	peak := 0.0 // a later step may remove a row that an earlier one has added
+	for step := range steps {
+		n, _ := b.expected(q, c.subject, step+1)
+		peak = max(peak, n)
+	}
+	switch {
+	case !isKnown:
+		return ""
+	case q.Measure == amountAdded: // the rows show the rest. A sum of 1 is mostly a count of attempts or a version.
+		if whole > 1 && isNear(found, 2*whole) {
+			return history.PartTwice
+		}
+		return ""
+	case isNear(found, whole) && isNear(before, whole) && !c.subject.isAcknowledged():
+		return ""
+	case isNear(found, whole):
+		return history.PartDone
+	case isNear(found, before):
+		return history.PartMissing
+	case found > peak:
+		return surplusState(q.Measure, found, peak, whole)
+	}
+	return history.PartBegun
+}
+
+// surplusState ignores more than twice the change, because one fault cannot explain that.
+func surplusState(m measure, found, peak, whole float64) history.PartState {
+	switch {
+	case whole == 0 && peak == 0:
+		return ""
+	case !m.isOfRows() && !m.isAmount():
+		return history.PartDone
+	case found < 2*peak || isNear(found, 2*peak):
+		return history.PartTwice
+	}
+	return ""
+}
+
+// waitingRows returns the tables with new rows of which an undisturbed operation leaves none, such as a table of jobs.
+func (c comparison) waitingRows(found changes) (tables []string) {
+	for _, q := range sortedQuantities(found) {
+		isExpected := func(a attempt) bool { return c.Baselines[a.ID].Terms[q] != nil || c.isLeftOut(a.ID, q.place()) }
+		if q.Measure == rowsAdded && !isExpected(c.subject) && !slices.ContainsFunc(c.others, isExpected) {
+			tables = append(tables, q.Table.Table)
+		}
+	}
+	return tables
+}
+
+// describe names a difference, so that the same one is recognized after another fault.
+func describe(e history.Effect) string {
+	var text strings.Builder
+	fmt.Fprint(&text, e.Operation, e.IsAcknowledged, e.Retry)
+	for _, p := range e.Parts {
+		fmt.Fprint(&text, " ", p.Place, " ", p.State)
+	}
+	return text.String()
+}
+
+// comparisons returns one for each attempt that may have met the fault: the one that has failed, or else all of them. It returns none
+// if the changes cannot be told apart.
+func (k *Knowledge) comparisons(attempts []attempt) (all []comparison) {
+	failed := 0
+	for _, a := range attempts {
+		if k.Baselines[a.ID] == nil || a.isRetry {
+			return nil
+		}
+		if !a.isAcknowledged() {
+			failed++
+		}
+	}
+	for i, a := range attempts {
+		if failed == 0 || failed == 1 && !a.isAcknowledged() {
+			all = append(all, comparison{Knowledge: k, subject: a, others: slices.Delete(slices.Clone(attempts), i, i+1)})
+		}
+	}
+	return all
+}
+
+// firstDifference returns the first comparison whose effect differs, or else the first one.
+func firstDifference(all []comparison, found changes) (comparison, history.Effect) {
+	for _, c := range all {
+		if e := c.effect(found); e.Kind() != "" {
+			return c, e
+		}
+	}
+	return all[0], all[0].effect(found)
+}
+
+// isWholeTwice reports whether an attempt that had failed was finished after all, in addition to its retry, which is the subject.
+func (c comparison) isWholeTwice(failed comparison, found changes) bool {
+	b := c.Baselines[c.subject.ID]
+	rest := changes{}
+	for q := range b.Terms {
+		before, _ := b.expected(q, failed.subject, failed.subject.steps-1)
+		whole, _ := b.expected(q, failed.subject, failed.subject.steps)
+		rest[q] = found[q] - (whole - before)
+		if q.Measure == columnChanged {
+			rest[q] = found[q]
+		}
+	}
+	return c.effect(rest).Kind() == ""
+}
+
+// showsWork reports whether the work of the subject shows in a quantity that the other attempts do not hide.
+func (c comparison) showsWork() bool {
+	b := c.Baselines[c.subject.ID]
+	for q := range b.Terms {
+		_, isKnown := c.withoutOthers(q, 0)
+		if b.isLate(q) && !isKnown {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,168 @@
+package effects
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"chaosctl/internal/sys/sqlstate"
+	"chaosctl/metrics/history"
+)
+
+// The first time that a difference lasts, so many undisturbed operations must keep their baseline, as far as they fit into controlTime.
+const (
+	leastControls = 2
+	mostControls  = 20
+	controlTime   = 500 * time.Millisecond
+)
+
+// confirm returns an effect without the places whose undisturbed changes turn out to vary.
+//
+// Suppose that an operation sets a random plan, and that six runs have each changed it. Under the fault, it happens to draw the plan
+// that the customer has. So its first control repeats the random values, and changes nothing either. The other controls draw new
+// ones, and find changes that are only rare.
+func (r *Round) confirm(ctx context.Context, attempts []attempt, e history.Effect) (history.Effect, error) {
+	isDeclined := false
+	same, err := r.control(ctx, func() (all []attempt) {
+		for _, a := range attempts {
+			again := newAttempt(r.Repeat(ctx, a.Operation))
+			isDeclined = isDeclined || !a.isAcknowledged() && again.Code == a.Code && again.Outcome == a.Outcome && a.isDeclined()
+			all = append(all, again)
+		}
+		return all
+	})
+	if err != nil || isDeclined { // the fault was not the reason for the refusal
+		return e, errUndecided
+	}
+	controls := []control{same}
+	name := describe(e)
+	for began := time.Now(); !r.confirmed[name] && !r.IsOver(); {
+		fresh, err := r.control(ctx, func() []attempt { return []attempt{newAttempt(r.Send(ctx, e.Operation))} })
+		if err != nil {
+			return e, err
+		}
+		controls = append(controls, fresh)
+		isEnough := len(controls) == mostControls || len(controls) >= leastControls && time.Since(began) > r.controlTime()
+		if isEnough || !fresh.isValid || len(fresh.differing) > 0 {
+			r.confirmed = withKey(r.confirmed, name)
+		}
+	}
+	r.applyControls(controls)
+	return e.Without(r.LeftOut), nil
+}
+
+// controlTime is longer before a failure, which a later cycle cannot withdraw.
+func (o *Observer) controlTime() time.Duration {
+	if o.IsPromised {
+		return o.Patience
+	}
+	return controlTime
+}
+
+// control is the result of undisturbed attempts.
+type control struct {
+	isValid bool // all were acknowledged
+	// differing has the places that have not kept their baseline.
+	differing []history.LeftOut
+	// lacksWork means that only changes of workers are missing.
+	lacksWork bool
+}
+
+func (o *Observer) control(ctx context.Context, send func() []attempt) (control, error) {
+	before := o.settled
+	attempts := send()
+	return o.awaitBaselines(ctx, before, attempts)
+}
+
+// awaitBaselines waits for the work of attempts that no fault has met.
+func (o *Observer) awaitBaselines(ctx context.Context, before *sqlstate.Sample, attempts []attempt) (control, error) {
+	all := o.comparisons(attempts)
+	if slices.ContainsFunc(attempts, func(a attempt) bool { return !a.isAcknowledged() }) {
+		all = nil
+	}
+	var l limits
+	switch {
+	case o.mayWorkLater(attempts...) && len(all) > 0: // a worker may still back off
+		l = lasting(max(o.Patience, o.Quiet))
+	case o.mayWorkLater(attempts...):
+		l = quietFor(o.Quiet)
+	case len(all) > 0:
+		l = quietFor(minQuiet)
+	}
+	// Attempts that hide each other's changes cannot show that their work is done.
+	isExact := !slices.ContainsFunc(all, func(c comparison) bool { return !c.showsWork() })
+	w, err := o.watch(ctx, l, func(w watch) bool {
+		c := controlOf(all, changesBetween(before, w.last))
+		return isExact && c.isValid && len(c.differing) == 0 || !c.lacksWork && w.quiet() >= max(o.Quiet, minQuiet)
+	})
+	if err != nil {
+		return control{}, err
+	}
+	o.settleAt(w.last)
+	return controlOf(all, changesBetween(before, w.last)), nil
+}
+
+func controlOf(all []comparison, found changes) control {
+	result := control{isValid: len(all) > 0}
+	hasOtherDifference := false
+	for _, c := range all {
+		late := c.Baselines[c.subject.ID].Late
+		for _, p := range c.effect(found).Parts {
+			if p.State == history.PartDone {
+				continue
+			}
+			result.differing = append(result.differing, history.LeftOut{Place: p.Place, Operation: c.subject.ID})
+			isLate := slices.ContainsFunc(late, func(table sqlstate.Object) bool { return table.Table == p.Table })
+			hasOtherDifference = hasOtherDifference || !isLate || p.State == history.PartTwice
+		}
+	}
+	result.lacksWork = len(result.differing) > 0 && !hasOtherDifference
+	return result
+}
+
+// applyControls leaves out what has varied. If no control has got its work, the fault has stopped the workers instead.
+//
+// A control that has repeated the random values may also do nothing at all, because one of them is a key for idempotency. That
+// looks like an operation that sometimes has nothing to do, so it is left out too.
+func (o *Observer) applyControls(controls []control) {
+	valid := slices.DeleteFunc(controls, func(c control) bool { return !c.isValid })
+	if len(valid) > 1 && !slices.ContainsFunc(valid, func(c control) bool { return !c.lacksWork }) {
+		o.IsSpent = true
+		return
+	}
+	for _, c := range valid {
+		for _, l := range c.differing {
+			o.leaveOut(l)
+		}
+	}
+}
+
+// awaitEarlierWork returns a sample after which no earlier operation changes anything. The operations between two rounds are controls
+// that cost nothing.
+func (o *Observer) awaitEarlierWork(ctx context.Context) (*sqlstate.Sample, error) {
+	attempts, hasReads, err := o.attemptsSince(o.settledAt)
+	if err != nil {
+		return nil, err
+	}
+	if o.settled == nil {
+		w, err := o.watch(ctx, quietFor(o.Quiet), nil)
+		return w.last, err
+	}
+	c, err := o.awaitBaselines(ctx, o.settled, attempts)
+	if err != nil || len(c.differing) == 0 || hasReads { // a read may write too, such as to a log
+		return o.settled, err
+	}
+	controls := []control{c}
+	if c.lacksWork {
+		second, err := o.control(ctx, func() []attempt { return []attempt{newAttempt(o.Send(ctx, c.differing[0].Operation))} })
+		if err != nil {
+			return nil, err
+		}
+		controls = append(controls, second)
+	}
+	o.applyControls(controls)
+	if o.IsSpent {
+		return nil, errUndecided
+	}
+	return o.settled, nil
+}

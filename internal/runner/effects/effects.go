@@ -1,0 +1,151 @@
+// Package effects compares what an operation leaves in an SQL database under a fault with what it leaves undisturbed.
+//
+// Suppose that five undisturbed sign-ups each add one row to users and one to addresses. That is their baseline. A round of the sweep
+// then loses the response to "INSERT INTO users", and the client gets an error. The database has the user and no address, so the same
+// client tries again, and is refused. The workers get their time, and the address is still missing. Further undisturbed sign-ups show
+// that the baseline still holds. Only then is the effect recorded: the sign-up is half done.
+//
+// The package counts rows and amounts between two samples, so no other operation may run beside the one that it observes.
+package effects
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"chaosctl/internal/sys/sqlstate"
+	"chaosctl/metrics/history"
+)
+
+// Service is a running application, with the client of the rounds in which one operation runs alone.
+type Service interface {
+	// Read returns the data at this moment.
+	Read(ctx context.Context) (*sqlstate.Sample, error)
+	// Send runs an operation. For an unknown name, it chooses any change.
+	Send(ctx context.Context, name string) history.Operation
+	// Repeat runs a new operation with the random values of an earlier one.
+	Repeat(ctx context.Context, like history.Operation) history.Operation
+	// Retry continues an operation at the step that has failed.
+	Retry(ctx context.Context, failed history.Operation) history.Operation
+	// Ended returns the operations that have ended since a time, and reports whether none is in flight.
+	Ended(since time.Duration) (ended []history.Operation, isIdle bool)
+	// InvariantsHold evaluates those of the description once, without an effect on the verdict.
+	InvariantsHold(ctx context.Context) bool
+	// Elapsed returns the time on the clock of the history.
+	Elapsed() time.Duration
+}
+
+// Config describes the service.
+type Config struct {
+	Operations []string // those that change something
+	// HasWorkers is set if a role may do work after a response.
+	HasWorkers bool
+	// HasInvariants is set if the description has any, and AwaitsWork if one of them holds eventually.
+	HasInvariants, AwaitsWork bool
+	// Retried has the operations whose description allows a retry.
+	Retried []string
+	// Patience is the time in which the service must have finished an operation after a fault.
+	Patience time.Duration
+	// IsPromised is set if a difference fails the cycle. Except has the tables that may differ.
+	IsPromised bool
+	Except     []string
+	// IsOver reports whether the search has no time left for a wait.
+	IsOver func() bool
+}
+
+// Cluster is the state of an Observer that lasts as long as its cluster.
+type Cluster struct {
+	// IsSpent means that the cluster should get no further fault: its workers have stopped, or a retry has broken an invariant.
+	IsSpent bool
+
+	disturbed time.Time         // the end of the last fault whose work nobody has waited for
+	owed      []sqlstate.Object // the tables in which the workers may still make up for a difference
+}
+
+// Disturb records a fault that was not observed. Its work may arrive during a later round.
+func (c *Cluster) Disturb() { c.disturbed = time.Now() }
+
+// Observer observes the rounds of one cycle. While one of its methods runs, no other client may send an operation.
+type Observer struct {
+	Service
+	Config
+	*Knowledge
+	*Cluster
+
+	result history.Database
+	// The last sample after which all work was done, and the time at which it was taken. It is nil after any other fault.
+	settled   *sqlstate.Sample
+	settledAt time.Duration
+}
+
+// errUndecided ends the comparison of a round without a result.
+var errUndecided = errors.New("the changes cannot be attributed")
+
+// Result returns the comparisons so far.
+func (o *Observer) Result() *history.Database {
+	result := o.result
+	result.IsPromised = o.IsPromised
+	result.LeftOut = slices.Clone(o.LeftOut)
+	result.Unlearned = o.Unlearned
+	result.Problem = o.Problem
+	return &result
+}
+
+// Pause precedes operations or faults that the observer does not follow.
+func (o *Observer) Pause() { o.settled = nil }
+
+// giveUp leaves a round without a result.
+func (o *Observer) giveUp() {
+	o.settled = nil
+	o.Disturb()
+}
+
+// HasFailed reports whether an effect breaks the promise of the description.
+func (o *Observer) HasFailed() bool {
+	return o.IsPromised && slices.ContainsFunc(o.result.Effects, func(e history.Effect) bool { return e.Without(o.LeftOut).Kind() != "" })
+}
+
+// read leaves out the tables that may differ.
+func (o *Observer) read(ctx context.Context) (*sqlstate.Sample, error) {
+	sample, err := o.Read(ctx)
+	if errors.Is(err, sqlstate.ErrTooLarge) {
+		o.Problem = err.Error()
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, table := range sample.Large {
+		o.leaveOut(history.LeftOut{Place: history.Place{Table: table.Table}, IsLarge: true})
+	}
+	for name := range sample.Tables {
+		if slices.Contains(o.Except, name.Table) {
+			delete(sample.Tables, name)
+		}
+	}
+	return sample, nil
+}
+
+// attemptsSince returns the attempts to change something.
+func (o *Observer) attemptsSince(since time.Duration) (attempts []attempt, hasReads bool, err error) {
+	ended, isIdle := o.Ended(since)
+	if !isIdle {
+		return nil, false, errUndecided
+	}
+	for _, op := range ended {
+		if op.Kind == history.Read {
+			hasReads = true
+		} else {
+			attempts = append(attempts, newAttempt(op))
+		}
+	}
+	return attempts, hasReads, nil
+}
+
+// mayWorkLater reports whether one of some attempts may change the database after its response.
+func (o *Observer) mayWorkLater(attempts ...attempt) bool {
+	return slices.ContainsFunc(attempts, func(a attempt) bool {
+		b := o.Baselines[a.ID]
+		return o.Quiet > 0 && (b == nil || len(b.Late) > 0)
+	})
+}

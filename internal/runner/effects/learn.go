@@ -1,0 +1,248 @@
+package effects
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"chaosctl/internal/sys/sqlstate"
+	"chaosctl/internal/sys/steps"
+	"chaosctl/internal/sys/wait"
+	"chaosctl/metrics/history"
+)
+
+const (
+	// A baseline rests on mostRuns, or on leastRuns if more would take longer than learningTime.
+	leastRuns    = 3
+	mostRuns     = 6
+	learningTime = 700 * time.Millisecond
+	// maxFailedRuns ends the tries of an operation that the service declines.
+	maxFailedRuns = 6
+	// longHorizon is how long a service gets to begin its work, if no invariant can wait for that.
+	longHorizon = 5 * time.Second
+	// slowestWorker bounds the wait for the invariants.
+	slowestWorker = 20 * time.Second
+	// maxReadTime is the time for a sample at which the comparison would cost more than the faults.
+	maxReadTime = 300 * time.Millisecond
+)
+
+// Learn runs each operation undisturbed. It takes at least a second, in which no operation runs. If it fails, Problem says why.
+func (o *Observer) Learn(ctx context.Context) {
+	err := o.learn(ctx)
+	if errors.Is(err, errUndecided) || ctx.Err() != nil {
+		return
+	}
+	o.IsLearned = true
+	if err != nil {
+		o.Problem = err.Error()
+	}
+}
+
+func (o *Observer) learn(ctx context.Context) error {
+	if err := o.checkSpeed(ctx); err != nil {
+		return err
+	}
+	if err := o.learnTiming(ctx); err != nil {
+		return err
+	}
+	o.Baselines = map[string]*baseline{}
+	o.Unlearned = nil
+	for _, name := range o.Operations {
+		if err := o.learnOperation(ctx, name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkSpeed takes the fastest of some samples, because the first one must connect, and the host may delay another one.
+func (o *Observer) checkSpeed(ctx context.Context) error {
+	const tries = 3
+	for range tries {
+		began := time.Now()
+		if _, err := o.read(ctx); err != nil || time.Since(began) <= maxReadTime {
+			return err
+		}
+	}
+	return errors.New("reading all its tables takes longer than " + maxReadTime.String())
+}
+
+// learnTiming tells the work that follows an operation from the work that belongs to none. The first one ends, and the second goes on.
+func (o *Observer) learnTiming(ctx context.Context) error {
+	horizon := timerTime
+	if !o.AwaitsWork && (o.HasWorkers || !o.HasInvariants) {
+		horizon = min(longHorizon, o.Patience)
+	}
+	busy, err := o.watchAfterAll(ctx, horizon, func(watch) bool { return false })
+	if err != nil {
+		return err
+	}
+	if busy.lag() > horizon/2 {
+		idle, err := o.watch(ctx, lasting(horizon), nil)
+		if err != nil {
+			return err
+		}
+		for table := range idle.moments {
+			o.leaveOut(history.LeftOut{Place: history.Place{Table: table.Table}})
+			delete(busy.moments, table)
+		}
+	}
+	if len(busy.moments) == 0 && !o.HasWorkers {
+		return nil
+	}
+	// The operations may have come just before a poll. Those that follow the work at once wait for a whole interval.
+	lag := busy.lag()
+	for probes := 0; probes < 2 && lag > 0; probes++ {
+		again, err := o.watchAfterAll(ctx, horizon, func(w watch) bool { return len(w.moments) > 0 })
+		if err != nil {
+			return err
+		}
+		lag = max(lag, again.lag())
+	}
+	o.Quiet = withMargin(lag)
+	_, err = o.watch(ctx, quietFor(o.Quiet), nil)
+	return err
+}
+
+func withMargin(lag time.Duration) time.Duration { return lag + lag/2 + minQuiet }
+
+// watchAfterAll runs each operation once, and watches what follows.
+func (o *Observer) watchAfterAll(ctx context.Context, horizon time.Duration, isEnough func(watch) bool) (watch, error) {
+	o.sendAll(ctx)
+	// Only after the first sample, so that the next one shows the work for which they have waited, and their own changes.
+	askInvariants := sync.OnceFunc(func() {
+		for began := time.Now(); !o.InvariantsHold(ctx) && time.Since(began) < slowestWorker && !o.IsOver(); {
+			if !wait.Sleep(ctx, min(max(minPause, time.Since(began)/4), maxPause)) {
+				return
+			}
+		}
+	})
+	return o.watch(ctx, lasting(horizon), func(w watch) bool {
+		askInvariants()
+		return isEnough(w)
+	})
+}
+
+func (o *Observer) sendAll(ctx context.Context) {
+	for _, name := range o.Operations {
+		o.Send(ctx, name)
+	}
+}
+
+// learnOperation leaves an operation without a baseline if the service keeps declining it.
+func (o *Observer) learnOperation(ctx context.Context, name string) error {
+	l := learner{Observer: o, name: name}
+	var runs []run
+	var began time.Time
+	for failures := 0; len(runs) < leastRuns || len(runs) < mostRuns && time.Since(began) < learningTime; {
+		r, err := l.run(ctx)
+		switch {
+		case err != nil:
+			return err
+		case r.changes != nil:
+			runs = append(runs, r)
+		case r.isAcknowledged():
+		case failures == maxFailedRuns:
+			o.Unlearned = append(o.Unlearned, name)
+			return nil
+		default:
+			failures++
+			if err := o.prepare(ctx); err != nil {
+				return err
+			}
+		}
+		if len(runs) <= 1 {
+			began = time.Now()
+		}
+	}
+	b, varying := newBaseline(runs)
+	b.Late = l.late
+	o.Baselines[name] = b
+	for _, table := range varying {
+		o.leaveOut(history.LeftOut{Place: history.Place{Table: table.Table}, Operation: name})
+	}
+	return nil
+}
+
+// prepare runs each operation once, because the one that was declined may need the data of another.
+func (o *Observer) prepare(ctx context.Context) error {
+	o.sendAll(ctx)
+	_, err := o.watch(ctx, quietFor(o.Quiet), nil)
+	return err
+}
+
+// learner runs one operation. Its first two runs wait until the database is quiet. The later ones wait only for the changes that all
+// earlier ones have had in common.
+type learner struct {
+	*Observer
+
+	name   string
+	runs   int
+	common changes
+	late   []sqlstate.Object
+}
+
+// run returns no changes for an attempt that has failed, or whose steps did not wait for their work.
+func (l *learner) run(ctx context.Context) (run, error) {
+	before, err := l.read(ctx)
+	if err != nil {
+		return run{}, err
+	}
+	var all []changes
+	var stepErr error
+	var stepQuiet time.Duration
+	if len(l.late) > 0 {
+		stepQuiet = l.Quiet
+	}
+	observed := steps.Observe(ctx, func() {
+		w, err := l.watch(ctx, quietFor(stepQuiet), nil)
+		if err != nil {
+			stepErr = err
+			return
+		}
+		all = append(all, changesBetween(before, w.last))
+	})
+	r := run{attempt: newAttempt(l.Send(observed, l.name))}
+	if stepErr != nil || !r.isAcknowledged() {
+		return r, stepErr
+	}
+	whole, err := l.awaitWork(ctx, before)
+	if err == nil && (len(all) == 0 || stepQuiet > 0 || len(l.late) == 0) {
+		r.changes = append(all, whole)
+	}
+	return r, err
+}
+
+func (l *learner) awaitWork(ctx context.Context, before *sqlstate.Sample) (changes, error) {
+	quiet := l.Quiet
+	if l.runs > 0 && len(l.late) == 0 {
+		quiet = min(quiet, minQuiet)
+	}
+	w, err := l.watch(ctx, quietFor(quiet), func(w watch) bool {
+		return l.runs > 1 && len(intersect(l.common, changesBetween(before, w.last))) == len(l.common)
+	})
+	if err != nil {
+		return nil, err
+	}
+	for table := range w.moments {
+		if !slices.Contains(l.late, table) {
+			l.late = append(l.late, table)
+		}
+	}
+	whole := changesBetween(before, w.last)
+	if l.runs == 0 {
+		l.common = whole
+	}
+	l.common = intersect(l.common, whole)
+	l.runs++
+	return whole, nil
+}
+
+func intersect(a, b changes) changes {
+	common := maps.Clone(a)
+	maps.DeleteFunc(common, func(q quantity, n float64) bool { return !isNear(b[q], n) })
+	return common
+}

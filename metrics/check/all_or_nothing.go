@@ -1,0 +1,45 @@
+package check
+
+import (
+	"chaosctl/metrics"
+	"chaosctl/metrics/history"
+)
+
+// allOrNothingCheck judges only the cycles that have compared a database whose description has the key of that name.
+const allOrNothingCheck = "all_or_nothing"
+
+func allOrNothingChecker() Checker {
+	return Checker{
+		Name:       allOrNothingCheck,
+		Definition: "After a fault at one of its requests, an operation has made its undisturbed changes in the database once, or has failed and made none.",
+		Title:      "An operation is half done",
+		Signature:  metrics.Signature(history.HalfDone),
+		Guarantee:  allOrNothingCheck,
+		Family:     history.Applications,
+		Check:      allOrNothing,
+		Decisive:   Decisive{Rank: invariantRank + 1},
+	}
+}
+
+func allOrNothing(x *Cycle) metrics.Finding {
+	d := x.Database
+	if d == nil {
+		return NotTested("no operation ran alone under a fault at a request")
+	}
+	for _, stored := range d.Effects {
+		e := stored.Without(d.LeftOut)
+		if e.Kind() == "" {
+			continue
+		}
+		operation := clean(e.Operation, maxName)
+		difference := metrics.NewDatabaseDifference(x.History, e)
+		f := failSeenAt(e.Ended, []int{e.Index}, clean(difference.String(), maxDefinition))
+		f.Title = operation + " is " + string(e.Kind())
+		f.Signature = metrics.Signature(string(e.Kind()) + ": " + operation)
+		return f
+	}
+	if d.Compared == 0 {
+		return NotTested("no round has been compared")
+	}
+	return withNumber(Pass(), "compared", d.Compared)
+}

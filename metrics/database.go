@@ -1,0 +1,259 @@
+package metrics
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"chaosctl/metrics/history"
+)
+
+// DatabaseComparison says how the changes of operations under faults have differed from their undisturbed ones.
+type DatabaseComparison struct {
+	IsPromised  bool                 `json:"promised,omitempty"` // a difference fails its cycle
+	Compared    int                  `json:"compared"`           // faults
+	Differences []DatabaseDifference `json:"differences"`        // the likely harmful ones first
+	LeftOut     []history.LeftOut    `json:"left_out,omitempty"`
+	Unlearned   []string             `json:"unlearned,omitempty"` // as in history.Database
+	Problem     string               `json:"problem,omitempty"`   // why it could not be compared
+}
+
+// DatabaseDifference is one way in which an operation has left other changes than an undisturbed one.
+type DatabaseDifference struct {
+	Kind      history.EffectKind `json:"kind"`
+	Operation string             `json:"operation"`
+	// Tables has the places with too much for history.DoneTwice, and else those with too little.
+	Tables []history.Place `json:"tables"`
+	// Written has the places with the part of an operation that is half done.
+	Written []history.Place `json:"written,omitempty"`
+	Retry   string          `json:"retry,omitempty"` // as in history.Effect
+	// Hits has one fault for each request that has caused it.
+	Hits  []Interruption `json:"hits"`
+	Times int            `json:"times"`
+	Cycle int            `json:"cycle"` // the first one
+}
+
+// NewDatabaseDifference describes an effect of a history that has a kind.
+func NewDatabaseDifference(h *history.History, e history.Effect) DatabaseDifference {
+	d := DatabaseDifference{Kind: e.Kind(), Operation: e.Operation, Tables: e.Places(history.PartMissing, history.PartBegun), Retry: e.Retry, Times: 1}
+	switch d.Kind {
+	case history.DoneTwice:
+		d.Tables = e.Places(history.PartTwice)
+	case history.HalfDone:
+		d.Written = e.Places(history.PartDone, history.PartBegun)
+	case history.Incomplete:
+	}
+	d.Hits = []Interruption{}
+	for _, w := range h.FaultWindows {
+		if w.ID == e.Window && len(w.Requests) > 0 {
+			hit := w.Requests[0]
+			request := history.RequestName(h.Roles, hit.From, hit.To, hit.Name)
+			d.Hits = append(d.Hits, Interruption{Request: request, Outcome: hit.Outcome, Fault: w.Fault})
+		}
+	}
+	return d
+}
+
+// String returns a sentence such as "signup is half done if web → db: INSERT INTO addresses is lost: it has users, and lacks addresses".
+func (d DatabaseDifference) String() string {
+	text := d.Operation + " is " + string(d.Kind)
+	if len(d.Hits) > 0 {
+		text += " " + d.Hits[0].String()
+	}
+	if more := len(d.Hits) - 1; more > 0 {
+		text += fmt.Sprintf(" (and at %d more)", more)
+	}
+	switch {
+	case d.Kind == history.DoneTwice:
+		return text + ": too much in " + listPlaces(d.Tables)
+	case d.Kind == history.Incomplete:
+		return text + ": too little in " + listPlaces(d.Tables)
+	case d.Retry == history.RetryOK:
+		return fmt.Sprintf("%s: written to %s, too little in %s; a retry succeeds, but does not mend that", text, listPlaces(d.Written), listPlaces(d.Tables))
+	}
+	return fmt.Sprintf("%s: written to %s, too little in %s; a retry fails", text, listPlaces(d.Written), listPlaces(d.Tables))
+}
+
+func listPlaces(places []history.Place) string {
+	const most = 4
+	var names []string
+	for _, p := range places[:min(len(places), most)] {
+		names = append(names, p.String())
+	}
+	if more := len(places) - most; more > 0 {
+		names = append(names, fmt.Sprintf("%d more", more))
+	}
+	return strings.Join(names, ", ")
+}
+
+// incidentalTable matches the names of tables whose rows an application can mostly do without.
+var incidentalTable = regexp.MustCompile(`(?i)(^|[._])(sessions?|tokens?|caches?|logs?|audits?|activit(y|ies)|actions?|history|stats|statistics|metrics|meta)($|[._])|meta$`)
+
+// harmlessness orders differences. A user who cannot try again is the worst case, and a missing entry of a log the mildest.
+func (d DatabaseDifference) harmlessness() int {
+	const kinds = 4
+	rank := 0
+	switch {
+	case d.Kind == history.DoneTwice:
+		rank = 1
+	case d.Kind == history.Incomplete:
+		rank = 2
+	case d.Retry == history.RetryOK:
+		rank = 3
+	}
+	areIncidental := func(places []history.Place) bool {
+		return len(places) > 0 && !slices.ContainsFunc(places, func(p history.Place) bool { return !incidentalTable.MatchString(p.Table) })
+	}
+	if areIncidental(d.Tables) || areIncidental(d.Written) {
+		rank += kinds
+	}
+	return rank
+}
+
+func compareDifferences(a, b DatabaseDifference) int {
+	return cmp.Or(a.harmlessness()-b.harmlessness(), len(b.Tables)-len(a.Tables), cmp.Compare(a.String(), b.String()))
+}
+
+// add joins the differences that have the same tables. The order of the records does not matter.
+func (c *DatabaseComparison) add(d DatabaseDifference) {
+	i := slices.IndexFunc(c.Differences, func(other DatabaseDifference) bool {
+		return other.Kind == d.Kind && other.Operation == d.Operation && other.Retry == d.Retry && slices.Equal(other.Tables, d.Tables)
+	})
+	if i < 0 {
+		c.Differences = append(c.Differences, d)
+		return
+	}
+	first := c.Differences[i]
+	if d.Cycle < first.Cycle {
+		first, d = d, first
+	}
+	first.Times += d.Times
+	for _, hit := range d.Hits {
+		if !slices.ContainsFunc(first.Hits, func(other Interruption) bool { return other.Request == hit.Request }) {
+			first.Hits = append(slices.Clip(first.Hits), hit)
+		}
+	}
+	c.Differences[i] = first
+}
+
+func databaseComparisonOf(h *history.History, cycle int) *DatabaseComparison {
+	d := h.Database
+	if d == nil {
+		return nil
+	}
+	c := &DatabaseComparison{
+		IsPromised: d.IsPromised, Compared: d.Compared, Differences: []DatabaseDifference{}, LeftOut: d.LeftOut, Unlearned: d.Unlearned, Problem: d.Problem,
+	}
+	for _, stored := range d.Effects {
+		if e := stored.Without(d.LeftOut); e.Kind() != "" {
+			difference := NewDatabaseDifference(h, e)
+			difference.Cycle = cycle
+			c.add(difference)
+		}
+	}
+	return c
+}
+
+// databaseCounter sums up the comparisons of a campaign.
+type databaseCounter struct{ sum *DatabaseComparison }
+
+func (c *databaseCounter) add(r Record) {
+	d := r.Database
+	if d == nil {
+		return
+	}
+	c.sum = cmp.Or(c.sum, &DatabaseComparison{})
+	c.sum.IsPromised = c.sum.IsPromised || d.IsPromised
+	c.sum.Compared += d.Compared
+	c.sum.Problem = max(c.sum.Problem, d.Problem)
+	c.sum.Unlearned = withNew(c.sum.Unlearned, d.Unlearned...)
+	for _, l := range d.LeftOut {
+		if !slices.Contains(c.sum.LeftOut, l) {
+			c.sum.LeftOut = append(c.sum.LeftOut, l)
+		}
+	}
+	for _, difference := range d.Differences {
+		c.sum.add(difference)
+	}
+}
+
+// summarize withdraws the places that any cycle has seen vary. A promise that could not be tested is no pass.
+func (c *databaseCounter) summarize(s *Summary) {
+	if c.sum == nil {
+		return
+	}
+	sum := *c.sum
+	sum.Differences = []DatabaseDifference{}
+	sum.Unlearned = slices.Sorted(slices.Values(sum.Unlearned))
+	sum.LeftOut = slices.SortedFunc(slices.Values(sum.LeftOut), func(a, b history.LeftOut) int {
+		return cmp.Or(cmp.Compare(a.String(), b.String()), cmp.Compare(a.Operation, b.Operation))
+	})
+	for _, d := range c.sum.Differences {
+		varies := func(p history.Place) bool {
+			return slices.ContainsFunc(sum.LeftOut, func(l history.LeftOut) bool { return l.Covers(d.Operation, p) })
+		}
+		d.Tables = slices.DeleteFunc(slices.Clone(d.Tables), varies)
+		d.Written = slices.DeleteFunc(slices.Clone(d.Written), varies)
+		if len(d.Tables) > 0 && (d.Kind != history.HalfDone || len(d.Written) > 0) {
+			sum.add(d)
+		}
+	}
+	slices.SortFunc(sum.Differences, compareDifferences)
+	s.Database = &sum
+	if sum.Problem != "" {
+		s.Notes = append(s.Notes, "the database was not compared: "+sum.Problem)
+	}
+	if sum.IsPromised && sum.Compared == 0 && s.Verdict == Pass && (s.Search != nil || sum.Problem != "") {
+		s.Verdict = Inconclusive
+		s.Reasons = append(s.Reasons, "all_or_nothing was not tested: "+cmp.Or(sum.Problem, "no fault at a request was compared; give the search more time with --for"))
+	}
+}
+
+// DescribeDifferences returns a sentence for each difference that fails no cycle, and then one about the key that changes that.
+// The receiver may be nil.
+func (c *DatabaseComparison) DescribeDifferences() (sentences []string, advice string) {
+	if c == nil || c.IsPromised || len(c.Differences) == 0 {
+		return nil, ""
+	}
+	for _, d := range c.Differences {
+		sentences = append(sentences, d.String())
+	}
+	return sentences, "to fail on these, add all_or_nothing: true, or all_or_nothing: {except: [TABLE]}"
+}
+
+// DescribeCoverage says how many faults were compared, and what was left out. The receiver may be nil.
+func (c *DatabaseComparison) DescribeCoverage() (compared string, leftOut []string) {
+	if c == nil || c.Problem != "" && c.Compared == 0 {
+		return "", nil
+	}
+	var varying, large []string
+	for _, l := range c.LeftOut {
+		if l.IsLarge {
+			large = withNew(large, l.String())
+		} else {
+			varying = withNew(varying, l.String())
+		}
+	}
+	add := func(title string, names []string) {
+		if len(names) > 0 {
+			leftOut = append(leftOut, title+strings.Join(names, ", "))
+		}
+	}
+	add("tables whose undisturbed changes vary: ", varying)
+	add("tables too large to compare: ", large)
+	add("the changes of operations that were mostly declined: ", c.Unlearned)
+	return fmt.Sprintf("the database was compared after %d faults", c.Compared), leftOut
+}
+
+// Describe returns all sentences about the comparison. The receiver may be nil.
+func (c *DatabaseComparison) Describe() []string {
+	compared, leftOut := c.DescribeCoverage()
+	differences, advice := c.DescribeDifferences()
+	for i, text := range leftOut {
+		leftOut[i] = "not compared: " + text
+	}
+	all := slices.Concat([]string{compared}, differences, []string{advice}, leftOut)
+	return slices.DeleteFunc(all, func(text string) bool { return text == "" })
+}

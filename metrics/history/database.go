@@ -1,0 +1,128 @@
+package history
+
+import (
+	"slices"
+	"time"
+)
+
+// Database compares what operations have left in an SQL database under a fault with what undisturbed ones leave. It has the names of
+// tables and columns, and no values.
+type Database struct {
+	// IsPromised is set if a difference fails the cycle, as with all_or_nothing in a description.
+	IsPromised bool `json:"promised,omitempty"`
+	// Compared counts the rounds that have a result. Effects has those of them that have differed.
+	Compared int       `json:"compared"`
+	Effects  []Effect  `json:"effects,omitempty"`
+	LeftOut  []LeftOut `json:"left_out,omitempty"`
+	// Unlearned has the operations that were not acknowledged often enough to learn their changes.
+	Unlearned []string `json:"unlearned,omitempty"`
+	// Problem says why the database could not be compared.
+	Problem string `json:"problem,omitempty"`
+	// SpoiledFrom is the start of a retry that only the comparison has asked for, if an invariant did not hold after it.
+	SpoiledFrom time.Duration `json:"spoiled_from,omitempty"`
+}
+
+// Effect is what one attempt of an operation has left in the database, once the workers have had their time.
+type Effect struct {
+	Window         string        `json:"window"`    // the ID of its fault
+	Operation      string        `json:"operation"` // its name
+	Index          int           `json:"index"`     // of the attempt in Operations
+	IsAcknowledged bool          `json:"acknowledged"`
+	Ended          time.Duration `json:"ended"` // the last reading
+	Parts          []Part        `json:"parts"`
+	// Retry is the result if the same user has tried again, after which the database still had a part: RetryOK or RetryFailed.
+	Retry string `json:"retry,omitempty"`
+}
+
+// The values of Effect.Retry.
+const (
+	RetryOK     = "ok"
+	RetryFailed = "failed"
+)
+
+// Place is a table, or one of its columns.
+type Place struct {
+	Table  string `json:"table"`
+	Column string `json:"column,omitempty"`
+}
+
+func (p Place) String() string {
+	if p.Column == "" {
+		return p.Table
+	}
+	return p.Table + "." + p.Column
+}
+
+// Part is one of the changes of an undisturbed operation. Without a column, it adds or removes rows.
+type Part struct {
+	Place
+
+	State PartState `json:"state"`
+}
+
+// PartState says how much of a Part the database has.
+type PartState string
+
+// The states of a part.
+const (
+	PartMissing PartState = "missing"
+	PartBegun   PartState = "begun" // such as one of three rows
+	PartDone    PartState = "done"
+	PartTwice   PartState = "twice"
+)
+
+// LeftOut is a place that is not compared.
+type LeftOut struct {
+	Place
+
+	Operation string `json:"operation,omitempty"` // empty for all
+	// IsLarge means that it has too many rows. Otherwise its undisturbed changes vary.
+	IsLarge bool `json:"large,omitempty"`
+}
+
+// Covers reports whether it leaves out a place for an operation.
+func (l LeftOut) Covers(operation string, p Place) bool {
+	return l.Table == p.Table && (l.Column == "" || l.Column == p.Column) && (l.Operation == "" || l.Operation == operation)
+}
+
+// EffectKind names a difference from an undisturbed operation.
+type EffectKind string
+
+// The kinds of effects.
+const (
+	Incomplete EffectKind = "acknowledged, but incomplete"
+	DoneTwice  EffectKind = "done twice"
+	HalfDone   EffectKind = "half done"
+)
+
+// Kind returns "" if the attempt has done everything, or if it has failed and done nothing.
+func (e Effect) Kind() EffectKind {
+	isShort := len(e.Places(PartMissing, PartBegun)) > 0
+	switch {
+	case len(e.Places(PartTwice)) > 0:
+		return DoneTwice
+	case isShort && e.IsAcknowledged:
+		return Incomplete
+	case isShort && len(e.Places(PartDone, PartBegun)) > 0:
+		return HalfDone
+	}
+	return ""
+}
+
+// Without returns the effect without some places.
+func (e Effect) Without(leftOut []LeftOut) Effect {
+	e.Parts = slices.DeleteFunc(slices.Clone(e.Parts), func(p Part) bool {
+		return slices.ContainsFunc(leftOut, func(l LeftOut) bool { return l.Covers(e.Operation, p.Place) })
+	})
+	return e
+}
+
+// Places returns the places of the parts in some states. A table stands for its columns, because a missing row lacks all of them.
+func (e Effect) Places(states ...PartState) (places []Place) {
+	for _, p := range e.Parts {
+		if slices.Contains(states, p.State) && !slices.Contains(places, p.Place) {
+			places = append(places, p.Place)
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(places), func(p Place) bool { return p.Column != "" && slices.Contains(places, Place{Table: p.Table}) })
+}
