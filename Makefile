@@ -538,6 +538,11 @@ LIBRARY_NEEDS := initdb redis-server mariadbd nats-server rabbitmq-server npm py
 # What those in test/applications need besides. No program has the name of PHP's driver for MariaDB, so PHP is asked for that.
 APPLICATION_NEEDS = $(shell php -m 2>/dev/null | grep -qx mysqli || echo php-cli php-mysql)
 
+.PHONY: test-half-done
+test-half-done: NEEDS += python3 python3-venv initdb mariadbd jq $(APPLICATION_NEEDS)
+test-half-done: deps build ## search five applications without their invariants for half-done operations; APPLICATIONS selects some
+	@test/applications/half-done bin/chaosctl $(APPLICATIONS)
+
 .PHONY: test-libraries
 test-libraries: NEEDS += $(LIBRARY_NEEDS)
 test-libraries: deps build ## check that each bug in test/libraries and test/engines shows with its buggy version alone; BUGS selects some; needs root and micromamba

@@ -3,7 +3,6 @@ package metrics
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -56,7 +55,7 @@ func NewDatabaseDifference(h *history.History, e history.Effect) DatabaseDiffere
 	return d
 }
 
-// String returns a sentence such as "signup is half done if web → db: INSERT INTO addresses is lost: it has users, and lacks addresses".
+// String returns a sentence such as "deposit is done twice if the response to api → db: UPDATE accounts is lost: too much in accounts.balance".
 func (d DatabaseDifference) String() string {
 	text := d.Operation + " is " + string(d.Kind)
 	if len(d.Hits) > 0 {
@@ -88,8 +87,16 @@ func listPlaces(places []history.Place) string {
 	return strings.Join(names, ", ")
 }
 
-// incidentalTable matches the names of tables whose rows an application can mostly do without.
-var incidentalTable = regexp.MustCompile(`(?i)(^|[._])(sessions?|tokens?|caches?|logs?|audits?|activit(y|ies)|actions?|history|stats|statistics|metrics|meta)($|[._])|meta$`)
+// isIncidental reports whether the name of a table suggests that an application can do without its rows, as for "django_session".
+func isIncidental(table string) bool {
+	words := strings.Fields("session token cache log audit activity activities action history stat statistic metric")
+	for _, word := range strings.FieldsFunc(strings.ToLower(table), func(r rune) bool { return r == '.' || r == '_' }) {
+		if slices.Contains(words, word) || slices.Contains(words, strings.TrimSuffix(word, "s")) || strings.HasSuffix(word, "meta") {
+			return true
+		}
+	}
+	return false
+}
 
 // harmlessness orders differences. A user who cannot try again is the worst case, and a missing entry of a log the mildest.
 func (d DatabaseDifference) harmlessness() int {
@@ -104,7 +111,7 @@ func (d DatabaseDifference) harmlessness() int {
 		rank = 3
 	}
 	areIncidental := func(places []history.Place) bool {
-		return len(places) > 0 && !slices.ContainsFunc(places, func(p history.Place) bool { return !incidentalTable.MatchString(p.Table) })
+		return len(places) > 0 && !slices.ContainsFunc(places, func(p history.Place) bool { return !isIncidental(p.Table) })
 	}
 	if areIncidental(d.Tables) || areIncidental(d.Written) {
 		rank += kinds
@@ -220,7 +227,7 @@ func (c *DatabaseComparison) DescribeDifferences() (sentences []string, advice s
 	for _, d := range c.Differences {
 		sentences = append(sentences, d.String())
 	}
-	return sentences, "to fail on these, add all_or_nothing: true, or all_or_nothing: {except: [TABLE]}"
+	return sentences, "to fail on these: all_or_nothing: true, or {except: [TABLE]}"
 }
 
 // DescribeCoverage says how many faults were compared, and what was left out. The receiver may be nil.
@@ -230,10 +237,14 @@ func (c *DatabaseComparison) DescribeCoverage() (compared string, leftOut []stri
 	}
 	var varying, large []string
 	for _, l := range c.LeftOut {
-		if l.IsLarge {
+		isForAll := slices.ContainsFunc(c.LeftOut, func(other history.LeftOut) bool { return other.Covers("", l.Place) })
+		switch {
+		case l.IsLarge:
 			large = withNew(large, l.String())
-		} else {
+		case isForAll:
 			varying = withNew(varying, l.String())
+		default:
+			varying = withNew(varying, fmt.Sprintf("%s (for %s)", l.Place, l.Operation))
 		}
 	}
 	add := func(title string, names []string) {

@@ -40,7 +40,6 @@ func (r result) coverage() []screen.Paragraph {
 	}
 	assertions := append(r.DescribeAssertions(), "")
 	advice, ofLab, notes := r.sortNotes()
-	differences, key := r.differences()
 	compared, uncompared := r.Database.DescribeCoverage()
 	tested := slices.Concat(faults, []string{compared, listOf("cycles by guarantee: ", exercised), assertions[0]}, r.gates(metrics.Pass))
 	untested := slices.Concat(ofLab, uncompared, []string{listOf("guarantees: ", unexercised), listOf("not verified: ", unverified)}, missed, assertions[1:])
@@ -48,9 +47,7 @@ func (r result) coverage() []screen.Paragraph {
 	if len(r.problems) > 0 {
 		worth = worthBackground
 	}
-	return []screen.Paragraph{
-		paragraph("Database   ", differences...).Worth(worthCoverage + 2),
-		paragraph(strings.Repeat(" ", labelWidth), key).Worth(worthCoverage + 3),
+	return append(r.differences(), []screen.Paragraph{
 		paragraph("Advice     ", advice...).Worth(worthAdvice).Keep(2),
 		paragraph("Replayed   ", repetition.Describe(r.Summary)...).Worth(worthAdvice),
 		paragraph("Known      ", r.known.sentences...).Worth(worthCoverage),
@@ -59,17 +56,31 @@ func (r result) coverage() []screen.Paragraph {
 		paragraph("Not tested ", untested...).Worth(worth),
 		paragraph("Outage     ", outage).Worth(worthBackground),
 		paragraph("Notes      ", notes...).Worth(worthCoverage),
-	}
+	}...)
 }
 
-// differences returns the first differences of the database that fail no cycle, and the key that makes them fail.
-func (r result) differences() (first []string, key string) {
-	const most = 3
-	all, key := r.Database.DescribeDifferences()
-	if more := len(all) - most; more > 0 {
-		return append(all[:most], fmt.Sprintf("the details have %d more", more)), key
+// differences returns the first differences of the database that fail no cycle, and the key that makes them fail. Without a problem,
+// they are the news of a campaign.
+func (r result) differences() (paragraphs []screen.Paragraph) {
+	const most = 4
+	all, advice := r.Database.DescribeDifferences()
+	if len(all) == 0 {
+		return nil
 	}
-	return all, key
+	worth := worthCommand + most
+	if len(r.problems) > 0 {
+		worth = worthCoverage
+	}
+	label := "Database   "
+	for i, sentence := range all[:min(len(all), most)] {
+		paragraphs = append(paragraphs, paragraph(label, "- "+sentence).Worth(worth-i))
+		label = strings.Repeat(" ", labelWidth)
+	}
+	var rest string
+	if more := len(all) - most; more > 0 {
+		rest = fmt.Sprintf("- the details have %d more", more)
+	}
+	return append(paragraphs, paragraph(label, rest, advice).Worth(worth-1))
 }
 
 func (r result) sortNotes() (advice, ofLab, others []string) {

@@ -94,7 +94,8 @@ func checkApplication(d *Definition, s *service, m *mistakes) {
 func checkVerdictName(m *mistakes, path, name string) {
 	checkIdentifier(m, path, name)
 	builtin, isBuiltin := check.Find(nil, name)
-	isNewerThanInvariants := builtin.Family == history.Watches || builtin.Family == history.Locks || name == allOrNothingKey // descriptions may have its name already
+	// Descriptions may already have an invariant with the name of such a checker.
+	isNewerThanInvariants := builtin.Family == history.Watches || builtin.Family == history.Locks || name == allOrNothingKey
 	if slices.Contains(guarantee.Words(), name) {
 		m.add(path, "a guarantee has this name: choose another one")
 	} else if isBuiltin && !isNewerThanInvariants {

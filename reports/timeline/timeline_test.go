@@ -130,6 +130,12 @@ func cases() map[string]struct {
 		"wrong_responses": {func(h *history.History) {
 			h.ResponseChecks = []history.ResponseCheck{{Request: "read", Always: true, Responses: 9, Wrong: 1, At: 220 * ms, Error: ".ok is not true"}}
 		}, want{timeline.Audit, 220 * ms}},
+		"all_or_nothing": {func(h *history.History) {
+			op := write(h, "pay", "1", 0, 220*ms)
+			parts := []history.Part{{Place: history.Place{Table: "payments"}, State: history.PartTwice}}
+			effect := history.Effect{Operation: "pay", Index: op.Index, Ended: 230 * ms, Parts: parts}
+			h.Database = &history.Database{IsPromised: true, Compared: 1, Effects: []history.Effect{effect}}
+		}, want{timeline.Write, 220 * ms}},
 		"service_assertions": {func(h *history.History) {
 			h.Assertions = []history.NodeAssertions{{Node: 1, Reported: []history.Assertion{{Kind: history.AssertAlways, Broken: true}}}}
 		}, want{timeline.Log, 250 * ms}},

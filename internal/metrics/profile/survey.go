@@ -23,8 +23,6 @@ type Survey struct {
 	LagMS int64 `json:"lag_ms,omitempty"`
 	// Deferred are the requests that follow some operation within a second, although no invariant waits for them.
 	Deferred []CausedRequest `json:"deferred,omitempty"`
-	// DeferredMS replaces that second if the database has shown later work.
-	DeferredMS int64 `json:"deferred_ms,omitempty"`
 
 	// Baselines are the changes of undisturbed operations in an SQL database. They derive from its values, so the search takes them out
 	// before the record is stored.

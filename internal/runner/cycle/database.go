@@ -130,12 +130,11 @@ func (d *databaseObserver) learn(ctx context.Context) {
 	d.record()
 }
 
-// unawaitedLag returns the time that the workers need, if no invariant waits for them.
-func (d *databaseObserver) unawaitedLag() time.Duration {
-	if d.observer == nil || d.observer.AwaitsWork {
-		return 0
+// awaitWork lets a survey see the requests of a worker for which no invariant waits, and keeps them from those of the next operation.
+func (d *databaseObserver) awaitWork(ctx context.Context, operation string) {
+	if d.observer != nil && !d.observer.AwaitsWork {
+		d.observer.AwaitWork(ctx, operation)
 	}
-	return d.knowledge.Quiet
 }
 
 func (d *databaseObserver) record() {

@@ -48,6 +48,7 @@ func (s *surveyor) run(ctx context.Context, bursts *clients.Bursts) {
 		runs = drawnRuns
 	}
 	survey := &s.profile.survey
+	survey.Baselines = s.database.survey(ctx)
 	var periods []profiler.Period
 	var slowest time.Duration
 	for _, name := range names {
@@ -59,6 +60,7 @@ func (s *surveyor) run(ctx context.Context, bursts *clients.Bursts) {
 		if s.work.awaitJudged(ctx) {
 			s.pace.addAlone(runs, s.work.lag)
 		}
+		s.database.awaitWork(ctx, name)
 		period.Ended = s.profile.mark()
 		periods = append(periods, period)
 		survey.Operations = append(survey.Operations, profile.Operation{
@@ -70,11 +72,6 @@ func (s *surveyor) run(ctx context.Context, bursts *clients.Bursts) {
 	if whole.Began != nil { // otherwise no requests are observed
 		wait.Sleep(ctx, timerTime)
 		whole.Ended = s.profile.mark()
-		survey.Baselines = s.database.survey(ctx)
-		if lag := s.database.unawaitedLag(); lag > timerTime {
-			survey.DeferredMS = lag.Milliseconds()
-			whole.Ended = s.profile.mark()
-		}
 	}
 	survey.Clients = s.capacity(ctx, slowest)
 	s.measureWork(ctx)

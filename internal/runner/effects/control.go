@@ -83,7 +83,7 @@ func (o *Observer) awaitBaselines(ctx context.Context, before *sqlstate.Sample, 
 	var l limits
 	switch {
 	case o.mayWorkLater(attempts...) && len(all) > 0: // a worker may still back off
-		l = lasting(max(o.Patience, o.Quiet))
+		l = lasting(o.limit())
 	case o.mayWorkLater(attempts...):
 		l = quietFor(o.Quiet)
 	case len(all) > 0:

@@ -142,6 +142,9 @@ func (o *Observer) attemptsSince(since time.Duration) (attempts []attempt, hasRe
 	return attempts, hasReads, nil
 }
 
+// limit is the time for the work after a fault. A worker may lose one poll to the fault, and another one to its dead connection.
+func (o *Observer) limit() time.Duration { return o.Patience + 2*o.Quiet }
+
 // mayWorkLater reports whether one of some attempts may change the database after its response.
 func (o *Observer) mayWorkLater(attempts ...attempt) bool {
 	return slices.ContainsFunc(attempts, func(a attempt) bool {

@@ -80,6 +80,12 @@ func (o *Observer) learnTiming(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	for table, moments := range busy.moments {
+		if len(moments) > maxMoments && slices.Max(moments) > horizon/2 {
+			o.leaveOut(history.LeftOut{Place: history.Place{Table: table.Table}})
+			delete(busy.moments, table)
+		}
+	}
 	if busy.lag() > horizon/2 {
 		idle, err := o.watch(ctx, lasting(horizon), nil)
 		if err != nil {
@@ -105,6 +111,13 @@ func (o *Observer) learnTiming(ctx context.Context) error {
 	o.Quiet = withMargin(lag)
 	_, err = o.watch(ctx, quietFor(o.Quiet), nil)
 	return err
+}
+
+// AwaitWork returns once the workers are done with the runs of an operation.
+func (o *Observer) AwaitWork(ctx context.Context, operation string) {
+	if b := o.Baselines[operation]; b != nil && len(b.Late) > 0 {
+		_, _ = o.watch(ctx, quietFor(o.Quiet), nil) // the next round meets the same error
+	}
 }
 
 func withMargin(lag time.Duration) time.Duration { return lag + lag/2 + minQuiet }

@@ -83,7 +83,7 @@ func (r *Round) compare(ctx context.Context) (history.Effect, error) {
 
 // doubtAbout returns comparison.isDoubtful. Only the tables of workers can get the work of an earlier round.
 func (r *Round) doubtAbout(attempts []attempt) func(sqlstate.Object) bool {
-	isRecent := time.Since(r.disturbed) < r.Patience
+	isRecent := time.Since(r.disturbed) < r.limit()
 	owed := r.owed
 	return func(table sqlstate.Object) bool {
 		isLate := slices.ContainsFunc(attempts, func(a attempt) bool { return slices.Contains(r.Baselines[a.ID].Late, table) })
@@ -162,7 +162,7 @@ func (r *Round) awaitEnd(ctx context.Context, subject attempt, open func(*sqlsta
 		return nil
 	}
 	for table, moments := range w.moments {
-		if isBackground := len(moments) > 2; isBackground {
+		if len(moments) > maxMoments {
 			r.leaveOut(history.LeftOut{Place: history.Place{Table: table.Table}})
 		}
 	}
@@ -177,7 +177,7 @@ func (r *Round) patienceFor(subject attempt, difference string) time.Duration {
 	case r.lasting[difference] && !r.IsPromised:
 		return 0
 	case len(r.lasting) == 0, r.IsPromised, r.HasWorkers, r.repairs, r.mayWorkLater(subject):
-		return max(r.Patience, r.Quiet)
+		return r.limit()
 	}
 	return min(timerTime, r.Patience)
 }

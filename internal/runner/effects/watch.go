@@ -17,6 +17,8 @@ const (
 	minQuiet = 100 * time.Millisecond
 	// timerTime lets a timer of a second fire, as for an outbox.
 	timerTime = 1100 * time.Millisecond
+	// maxMoments is how often the work of one operation may be seen to change a table. More changes belong to no operation.
+	maxMoments = 3
 	// maxQuietPeriods ends the wait for a database that keeps changing.
 	maxQuietPeriods = 4
 )

@@ -62,7 +62,7 @@ type cheapOutcome struct {
 func occurrences(r profile.Request, survey *profile.Survey) (all []sweepTry) {
 	isIt := func(c profile.CausedRequest) bool { return c.Is(r) }
 	if classOf(r) == changes && slices.ContainsFunc(survey.Deferred, isIt) {
-		anyOne := profile.Operation{Name: schedule.AnyOperation, WorkMS: max(time.Second.Milliseconds(), survey.DeferredMS)}
+		anyOne := profile.Operation{Name: schedule.AnyOperation, WorkMS: time.Second.Milliseconds()}
 		return []sweepTry{{operation: anyOne, nth: 1, isSecondary: true}}
 	}
 	for _, o := range survey.Operations {

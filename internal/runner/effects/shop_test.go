@@ -1,0 +1,118 @@
+package effects_test
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"chaosctl/internal/sys/sqlstate"
+	"chaosctl/metrics/history"
+)
+
+// shop is an effects.Service in memory. Each of its tables has a key and an amount.
+type shop struct {
+	script   script
+	hitsNext bool
+
+	started    time.Time
+	tables     map[string]map[string]int
+	jobs       []job
+	operations []history.Operation
+	requests   []request // of the operations
+}
+
+// job is work that is done at the first reading after its time.
+type job struct {
+	due time.Time
+	do  func()
+}
+
+type request struct {
+	key            string
+	number, amount int
+	isHit          bool
+}
+
+func newShop(code script) *shop {
+	tables := map[string]map[string]int{"accounts": {"only": 1}, "users": {}, "addresses": {}, "orders": {}, "payments": {}, "log": {}}
+	return &shop{script: code, started: time.Now(), tables: tables}
+}
+
+func (s *shop) put(table, key string, amount int) { s.tables[table][key] = amount }
+
+func (s *shop) raise(amount int) { s.tables["accounts"]["only"] += amount }
+
+func (s *shop) has(table, key string) bool {
+	_, exists := s.tables[table][key]
+	return exists
+}
+
+func (s *shop) later(delay time.Duration, do func()) {
+	s.jobs = append(s.jobs, job{due: time.Now().Add(delay), do: do})
+}
+
+func (s *shop) Read(context.Context) (*sqlstate.Sample, error) {
+	var waiting []job
+	for _, j := range s.jobs {
+		if j.due.After(time.Now()) {
+			waiting = append(waiting, j)
+		} else {
+			j.do()
+		}
+	}
+	s.jobs = waiting
+	sample := &sqlstate.Sample{Tables: map[sqlstate.Object]*sqlstate.SampledTable{}}
+	for name, rows := range s.tables {
+		table := &sqlstate.SampledTable{}
+		table.Columns = []sqlstate.Column{{Name: "key", IsKey: true}, {Name: "amount", IsNumber: true}}
+		for _, key := range slices.Sorted(maps.Keys(rows)) {
+			table.AddRow([][]byte{[]byte(key), []byte(strconv.Itoa(rows[key]))})
+		}
+		sample.Tables[sqlstate.Object{Kind: sqlstate.KindTable, Table: name}] = table
+	}
+	return sample, nil
+}
+
+func (s *shop) newRequest() request {
+	number := len(s.operations)
+	return request{key: fmt.Sprint("key", number), number: number, amount: 2 + number*7%13}
+}
+
+func (s *shop) Send(context.Context, string) history.Operation { return s.perform(s.newRequest()) }
+
+func (s *shop) Repeat(_ context.Context, like history.Operation) history.Operation {
+	r := s.newRequest()
+	r.amount = s.requests[like.Index].amount
+	return s.perform(r)
+}
+
+func (s *shop) Retry(_ context.Context, failed history.Operation) history.Operation {
+	return s.perform(s.requests[failed.Index])
+}
+
+func (s *shop) perform(r request) history.Operation {
+	r.isHit = s.hitsNext
+	s.hitsNext = false
+	time.Sleep(time.Millisecond) // on the fake clock, so that operations end at different times
+	op := history.Operation{Index: len(s.operations), ID: "op", Key: r.key, Data: fmt.Sprintf(`{"body": {"amount": %d}}`, r.amount)}
+	op.Code = s.script(s, r)
+	op.Outcome = history.OK
+	if op.Code != 200 {
+		op.Outcome = history.Refused
+	}
+	op.Returned = s.Elapsed()
+	s.operations = append(s.operations, op)
+	s.requests = append(s.requests, r)
+	return op
+}
+
+func (s *shop) Ended(since time.Duration) (ended []history.Operation, isIdle bool) {
+	return slices.DeleteFunc(slices.Clone(s.operations), func(op history.Operation) bool { return op.Returned <= since }), true
+}
+
+func (s *shop) InvariantsHold(context.Context) bool { return true }
+
+func (s *shop) Elapsed() time.Duration { return time.Since(s.started) }

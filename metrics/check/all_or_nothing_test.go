@@ -1,0 +1,31 @@
+package check_test
+
+import (
+	"testing"
+
+	"chaosctl/metrics/history"
+)
+
+func TestAllOrNothing(t *testing.T) {
+	signUp := func(isAcknowledged bool, users, addresses history.PartState, leftOut ...history.LeftOut) func(*history.History) {
+		parts := []history.Part{
+			{Place: history.Place{Table: "users"}, State: users},
+			{Place: history.Place{Table: "addresses"}, State: addresses},
+		}
+		effect := history.Effect{Operation: "signup", IsAcknowledged: isAcknowledged, Parts: parts}
+		return func(h *history.History) {
+			h.Database = &history.Database{IsPromised: true, Compared: 1, Effects: []history.Effect{effect}, LeftOut: leftOut}
+		}
+	}
+	addresses := history.Place{Table: "addresses"}
+	const done, missing = history.PartDone, history.PartMissing
+	checkCases(t, "all_or_nothing", map[string]testCase{
+		"all after an error":     {change: signUp(false, done, done), want: passes()},
+		"nothing after an error": {change: signUp(false, missing, missing), want: passes()},
+		"half after an error":    {change: signUp(false, done, missing), want: fails()},
+		"nothing after success":  {change: signUp(true, missing, missing), want: fails()},
+		"twice":                  {change: signUp(true, history.PartTwice, done), want: fails()},
+		"a table that varies":    {change: signUp(true, done, missing, history.LeftOut{Place: addresses}), want: passes()},
+		"it varies for another":  {change: signUp(true, done, missing, history.LeftOut{Place: addresses, Operation: "move"}), want: fails()},
+	})
+}
