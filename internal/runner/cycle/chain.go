@@ -12,8 +12,8 @@ import (
 
 // progress says how a cycle goes on after a stage of load.
 type progress struct {
-	next     int  // the first round that has not run
-	isRushed bool // that round follows without a wait for recovery
+	next          int  // the first round that has not run
+	skipsRecovery bool // that round follows without a wait for recovery
 }
 
 // chain runs the rounds of a schedule with bursts. Those that follow each other at once share their clients, so that a fault waits only
@@ -37,15 +37,15 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 	if !c.plan.hasBursts() {
 		err := c.faults.runRound(ctx, from.next, roundLoad{part: part, probes: probes})
 		c.database.cluster.Disturb()
-		return progress{next: from.next + 1, isRushed: c.plan.isRushed(from.next)}, err
+		return progress{next: from.next + 1, skipsRecovery: c.plan.skipsRecoveryAfter(from.next)}, err
 	}
 	bursts, stop := clients.StartBursts(ctx, part, c.plan.schedule.Burst)
 	defer stop()
 	c.database.open(bursts)
 	defer c.database.close()
 	earlierWindows := c.countWindows()
-	soloWindows := earlierWindows         // before the last round
-	if from.isRushed && c.hasNodeDown() { // its restart has failed
+	soloWindows := earlierWindows              // before the last round
+	if from.skipsRecovery && c.hasNodeDown() { // its restart has failed
 		return progress{next: from.next}, nil
 	}
 	switch {
@@ -71,13 +71,13 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 			}
 		}
 		isServing := c.beginRound(ctx, bursts, at.next, earlierWindows)
-		if at.isRushed && !isServing { // another restart could end the outage before the liveness check has proven it
+		if at.skipsRecovery && !isServing { // another restart could end the outage before the liveness check has proven it
 			return c.afterOutage(at), nil
 		}
-		followsSolo := at.isRushed && c.solo.last != ""
+		followsSolo := at.skipsRecovery && c.solo.last != ""
 		if followsSolo && !c.isUndamaged(ctx, bursts) {
 			// The service has just served. Further operations would get no time for their work, and so count as lost too.
-			return progress{next: len(c.plan.schedule.Rounds), isRushed: c.audit.hasViolation()}, nil
+			return progress{next: len(c.plan.schedule.Rounds), skipsRecovery: c.audit.hasViolation()}, nil
 		}
 		if followsSolo && c.mustSettle(earlierWindows) {
 			return c.afterOutage(at), nil
@@ -93,8 +93,8 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 		if err == nil && c.database.endsCycle() {
 			return progress{next: len(c.plan.schedule.Rounds)}, nil
 		}
-		at = progress{next: at.next + 1, isRushed: c.plan.isRushed(at.next) && !c.mustSettle(earlierWindows)}
-		if err != nil || !at.isRushed || c.hasNodeDown() {
+		at = progress{next: at.next + 1, skipsRecovery: c.plan.skipsRecoveryAfter(at.next) && !c.mustSettle(earlierWindows)}
+		if err != nil || !at.skipsRecovery || c.hasNodeDown() {
 			return at, err
 		}
 	}
@@ -106,7 +106,7 @@ func (c *chain) nextWorthwhile(round int, began time.Time) int {
 	if c.plan.hasOverrun(began) {
 		return len(rounds)
 	}
-	for c.plan.isHurried && round < len(rounds) && c.solo.wouldMiss(rounds[round]) {
+	for c.plan.isSearch && round < len(rounds) && c.solo.wouldMiss(rounds[round]) {
 		round++
 	}
 	return round
@@ -141,10 +141,10 @@ func (c *chain) isSolo(round int) bool { return c.plan.schedule.Rounds[round].Op
 
 // suspects returns the nodes that must show that they work before the chain goes on. That includes a wait for the workers.
 func (c *chain) suspects(at progress) (nodes []int) {
-	if at.isRushed && c.plan.isHurried {
+	if at.skipsRecovery && c.plan.isSearch {
 		nodes = c.guard.suspects(at.next)
 	}
-	if at.isRushed && c.audit.backlog.isLarge() {
+	if at.skipsRecovery && c.audit.backlog.isLarge() {
 		nodes = append(nodes, c.plan.roles.Serving(c.plan.settings.Nodes)...)
 	}
 	return nodes
@@ -158,7 +158,7 @@ func (c *chain) withinLimit(ctx context.Context, await func(context.Context) boo
 
 // afterOutage ends a chain of the search even if the refusals are correct, such as "sold out". Each later round would wait again.
 func (c *chain) afterOutage(at progress) progress {
-	if c.plan.isHurried {
+	if c.plan.isSearch {
 		return progress{next: len(c.plan.schedule.Rounds)}
 	}
 	return progress{next: at.next}

@@ -13,7 +13,7 @@ const notConfirmed = "a cycle recovered too late while the host was busy, so it 
 // host, and the measured delay misses processes that wait for each other. Lasting damage counts at once.
 func needsConfirmation(c *cycle, r metrics.Record) bool {
 	h := &c.rec.history
-	if !c.plan.isHurried || r.Verdict != metrics.Fail || r.Interrupted || c.rec.stopReason != nil || len(h.Stalls) == 0 {
+	if !c.plan.isSearch || r.Verdict != metrics.Fail || r.Interrupted || c.rec.stopReason != nil || len(h.Stalls) == 0 {
 		return false
 	}
 	aboutTime := []string{metrics.RecoveryTimeCheck, metrics.ConvergenceCheck, metrics.CatchesUpCheck, "late_replication"}

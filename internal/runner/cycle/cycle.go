@@ -104,7 +104,7 @@ func (c *cycle) ownName(name string) string {
 
 // skipsLaterRounds reports whether the search is over, or has left the service broken. Further rounds would only wait for their limits.
 func (c *cycle) skipsLaterRounds() bool {
-	if !c.plan.isHurried || c.progress.isRushed || len(c.rec.history.FaultWindows) == 0 {
+	if !c.plan.isSearch || c.progress.skipsRecovery || len(c.rec.history.FaultWindows) == 0 {
 		return false
 	}
 	return c.isBroken() || c.audit.hasViolation() || len(c.nodes.down()) > 0 || c.plan.isOverdue()
@@ -220,7 +220,7 @@ func (c *cycle) runLoad(ctx context.Context) error {
 	var err error
 	c.progress, err = c.chain.run(ctx, c.progress, part, probes)
 	c.profile.functions.endWork()
-	if err == nil && !c.progress.isRushed {
+	if err == nil && !c.progress.skipsRecovery {
 		c.drivers.keepLoading(ctx)
 		c.liveness.await(ctx)
 	}

@@ -54,7 +54,7 @@ func (d *databaseObserver) open(bursts *clients.Bursts) {
 	}
 	isCompared, isPromised, except := app.AllOrNothing()
 	// A replay or a trial only asks for the verdict, and would have to learn the baselines on each cluster.
-	isRepetition := d.plan.isGenerated && !d.plan.isHurried
+	isRepetition := d.plan.isGenerated && !d.plan.isSearch
 	d.sampler.Servers = app.SQLServers(d.nodes.configs())
 	if !isCompared || !isPromised && (isRepetition || len(d.sampler.Servers) == 0) {
 		return
@@ -204,7 +204,7 @@ func (d *databaseObserver) alone(ctx context.Context, do func()) {
 
 // endsCycle reports whether a further round would only hide the cause of a failure, or meet a service that no longer works.
 func (d *databaseObserver) endsCycle() bool {
-	return d.observer != nil && (d.observer.HasFailed() || d.cluster.IsSpent && d.plan.isHurried)
+	return d.observer != nil && (d.observer.HasFailed() || d.cluster.IsSpent && d.plan.isSearch)
 }
 
 // Read implements effects.Service.

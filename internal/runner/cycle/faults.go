@@ -84,7 +84,7 @@ func (r *faultRunner) faultsOf(round int) []scheduledFault {
 // needsPrimary reports whether a fault of a round must interrupt a write to the primary.
 func (r *faultRunner) needsPrimary(round int) bool {
 	isMidWrite := func(f scheduledFault) bool { return f.Spec.Coverage.MidWrite }
-	return !r.plan.isHurried && slices.ContainsFunc(r.faultsOf(round), isMidWrite)
+	return !r.plan.isSearch && slices.ContainsFunc(r.faultsOf(round), isMidWrite)
 }
 
 // runRound runs the faults of a round beside a part of the load.

@@ -191,7 +191,7 @@ func (a *audit) evaluate(ctx context.Context, index int, name string, node int) 
 	e.CaughtUp = hasCaughtUp
 	if e.Final && !e.Holds && !a.mustHoldAlways(name) {
 		e.Allowance = a.allowance
-		if a.plan.isHurried {
+		if a.plan.isSearch {
 			a.addEarlierWait(index, &e)
 		}
 	}

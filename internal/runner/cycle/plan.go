@@ -34,7 +34,7 @@ type plan struct {
 	schedule        schedule.Schedule
 	experiment      *Experiment // nil for a cycle of a campaign
 	isGenerated     bool
-	isHurried       bool // a fault that must wait for its moment is left out
+	isSearch        bool // a fault that must wait for its moment is left out
 	logsRequests    bool
 	observes        profile.Subject
 	mostClients     int
@@ -208,15 +208,15 @@ func (p *plan) settlingsBefore(f *scheduledFault) (settlings int) {
 	faults := 0
 	for i, round := range p.schedule.Rounds {
 		faults += len(round.Faults)
-		if faults <= f.position && !p.isRushed(i) {
+		if faults <= f.position && !p.skipsRecoveryAfter(i) {
 			settlings++
 		}
 	}
 	return settlings
 }
 
-// isRushed reports whether the next round follows a round at once, without a wait for recovery.
-func (p *plan) isRushed(round int) bool {
+// skipsRecoveryAfter reports whether the next round follows a round at once, without a wait for recovery.
+func (p *plan) skipsRecoveryAfter(round int) bool {
 	rounds := p.schedule.Rounds
 	lacksBursts := p.schedule.Burst > 0 && !p.hasBursts() // only the liveness check can show that the service is back
 	return round+1 < len(rounds) && rounds[round+1].AtOnce && !lacksBursts

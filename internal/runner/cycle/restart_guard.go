@@ -61,7 +61,7 @@ func (g *restartGuard) isNeededAfterSettling(round int) bool {
 	if round == len(g.plan.schedule.Rounds) || !g.work.applies() {
 		return false
 	}
-	return !g.plan.isHurried || len(g.suspects(round)) > 0
+	return !g.plan.isSearch || len(g.suspects(round)) > 0
 }
 
 // check reports whether some nodes work. The requests of the liveness check are also the fresh operations for the invariants.
@@ -81,7 +81,7 @@ func (g *restartGuard) check(ctx context.Context, nodes []int) bool {
 // watch runs the checks beside a round of a written schedule, until stop is called. It begins none that the round is too short to fail,
 // because the pause of the clients would only take the backlog from the next fault.
 func (g *restartGuard) watch(ctx context.Context, round int, faults *faultProgress) (stop func()) {
-	if g.plan.isHurried {
+	if g.plan.isSearch {
 		return func() {}
 	}
 	const looksPerLimit, checksPerLimit = 50, 4
@@ -137,7 +137,7 @@ func (g *restartGuard) restartedLater(round int) (nodes []int) {
 	}
 	nodes = g.mayExit()
 	last := round
-	for g.plan.isRushed(last) {
+	for g.plan.skipsRecoveryAfter(last) {
 		last++
 	}
 	for _, f := range slices.Concat(scheduleFaults(g.plan.schedule)[round : last+1]...) {

@@ -146,7 +146,7 @@ func (r *round) runFaults(ctx context.Context) error {
 func (r *round) limitWaits(ctx context.Context) (stop func()) {
 	patience := r.length*time.Duration(r.plan.attempt) + 2*r.plan.settings.recoveryLimit()
 	limit := injectTimeout
-	if r.plan.isHurried { // the next round makes better use of the time
+	if r.plan.isSearch { // the next round makes better use of the time
 		patience = r.length + timedMargin
 		limit = r.plan.settings.recoveryLimit()
 	}

@@ -251,7 +251,7 @@ func (r *Runner) plan(number, attempt int, precededBy []history.Attempt) *plan {
 		schedule:    r.Schedule,
 		experiment:  r.experiment,
 		isGenerated: r.Generated,
-		isHurried:   r.Generated && !r.Patient,
+		isSearch:    r.Generated && !r.Patient,
 		observes:    r.Observes,
 		mostClients: r.MostClients,
 		fitsLimits:  r.FitsLimits,

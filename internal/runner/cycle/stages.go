@@ -42,7 +42,7 @@ func (c *cycle) stages(yield func([]stage) bool) {
 			return
 		}
 		recovery := []stage{settleA, restart, probe, settleB, leaks, healed, work}
-		if c.progress.isRushed {
+		if c.progress.skipsRecovery {
 			recovery = []stage{restart}
 		}
 		if !yield(recovery) {

@@ -68,7 +68,7 @@ func (w *workChecker) await(ctx context.Context) bool {
 	if !w.applies() {
 		return true
 	}
-	if !w.plan.isHurried {
+	if !w.plan.isSearch {
 		return w.awaitJudged(ctx)
 	}
 	// The search ends its chain for any invariant, and leaves the verdict to the final evaluation.
