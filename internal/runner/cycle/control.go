@@ -71,25 +71,6 @@ func (r *Runner) fallBackToDrive(ctx context.Context, c *cycle, record metrics.R
 	return true
 }
 
-// chooseControl returns the control with which an attempt must run again, because its failure may need the profile or a hook.
-func (r *Runner) chooseControl(ctx context.Context, c *cycle, record metrics.Record, s callhook.Suspicion) (_ callhook.Control, note string, ok bool) {
-	control := r.control
-	switch {
-	case !hasFailed(record) || c.plan.losesData() || c.killer.outside != nil || control.Filter == diskcalls.WithoutRules:
-		return control, "", false
-	case s.Tracer:
-		control.AvoidsTracer = true
-		return control, needsTracer, true
-	case s.Ring && (!s.HadRule || r.failsWithoutRules(ctx, c.plan)):
-		control.AllowsRing = true
-		return control, needsRing, true
-	case s.Filter && (!s.HadRule || r.failsWithoutRules(ctx, c.plan)):
-		control.Filter = diskcalls.WithoutFilter
-		return control, needsFilter, true
-	}
-	return control, "", c.rec.stopReason == nil && c.profile.mayHaveCaused(record)
-}
-
 // hasFailed includes a cluster that did not start.
 func hasFailed(r metrics.Record) bool {
 	return !r.Interrupted && (r.Verdict == metrics.Fail || r.HarnessError != nil)
@@ -108,28 +89,8 @@ func (r *Runner) failsWithoutRules(ctx context.Context, p *plan) bool {
 	trial.Observes = profile.Nothing
 	trial.Deadline = time.Time{}
 	trial.control.Filter = diskcalls.WithoutRules
-	result, _ := trial.attempt(ctx, p.number, p.attempt, 0, false)
+	result, _ := trial.attempt(ctx, runID{number: p.number, attempt: p.attempt})
 	return hasFailed(result.Record) || result.Record.Interrupted // then the failure is not confirmed either
-}
-
-// repeatWithControl runs an attempt again, without a profile. Its result replaces that of the first run.
-func (r *Runner) repeatWithControl(first *cycle, control callhook.Control, note string, again func() (Result, bool)) (result Result, repeat bool) {
-	before := r.control
-	r.control = control
-	r.Observes = profile.Nothing
-	r.Deadline = time.Time{} // it must reach the same round
-	result, repeat = again()
-	r.control = before
-	if first.rec.profile != nil {
-		result.Record.Profile = first.profile.withoutRestarts()
-	}
-	if note != "" && !hasFailed(result.Record) && !result.Record.Interrupted {
-		result.Record.Notes = append(result.Record.Notes, note)
-		if workedAt(first).IsZero() { // each later cluster would fail to start, too
-			r.control.AllowsRing = control.AllowsRing
-		}
-	}
-	return result, repeat
 }
 
 // WithoutFilter returns a runner whose nodes start without the seccomp filter.

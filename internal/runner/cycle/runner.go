@@ -123,8 +123,8 @@ func (r Result) Problem() string {
 	return "the verdict was " + string(r.Record.Verdict)
 }
 
-// Run runs a cycle, starting with the given attempt. It repeats the cycle if its only problem is
-// that the fault affected too few requests, or that the host starved it. It returns the last result.
+// Run runs a cycle, starting with the given attempt. It runs the cycle again while one of finishedRun.rerunReasons applies, and
+// returns the last result.
 //
 // The end of ctx cancels no repeat: the repeat begins, and is interrupted. Otherwise a result that was about to be replaced would
 // count as final, and a resumed campaign would keep it.
@@ -135,16 +135,15 @@ func (r *Runner) Run(ctx context.Context, number, firstAttempt int) Result {
 	var seen *profile.Profile
 	for {
 		mayRepeat := !r.Generated && r.experiment == nil && attempt-firstAttempt < maxAttempts-1
-		result, repeat := r.attempt(ctx, number, attempt, starvedRepeats, mayRepeat)
+		result, next := r.attempt(ctx, runID{number: number, attempt: attempt, starvedRepeats: starvedRepeats, mayRepeat: mayRepeat})
 		seen = cmp.Or(seen, result.Record.Profile)
 		result.Record.Profile = seen
 		r.Deadline = time.Time{}     // a repeat must reach the same round
 		r.Observes = profile.Nothing // a starved cycle has a better chance without the profile
-		isStarved := !result.Record.Interrupted && result.StopReason == nil && metrics.IsOnlyStarved(result.Record.Findings)
 		switch {
-		case repeat:
+		case next == nextAttempt:
 			attempt++
-		case isStarved && starvedRepeats < maxStarvedRepeats: // the same attempt has the same choices and durations
+		case next == repeatStarved && starvedRepeats < maxStarvedRepeats: // the same attempt has the same choices and durations
 			starvedRepeats++
 		default:
 			r.past.hasFinished = true
@@ -161,38 +160,50 @@ func (r *Runner) firstAttempt(number, byDefault int) int {
 	return byDefault
 }
 
-// attempt runs a cycle once. Whatever happens, there is a record, and everything is cleaned up or left to the next cycle.
-func (r *Runner) attempt(ctx context.Context, number, attempt, starvedRepeats int, mayRepeat bool) (result Result, repeat bool) {
+// attempt runs one attempt of a cycle, more than once if a rerunReason asks for that. Whatever happens, there is a record, and everything
+// is cleaned up or left to the next cycle.
+func (r *Runner) attempt(ctx context.Context, id runID) (Result, followUp) {
 	runtime.GC() // now, so that the cycle reuses memory and no collection delays its clients
-	c := r.begin(number, attempt)
-	c.rec.starvedRepeats = starvedRepeats
+	c := r.begin(id.number, id.attempt)
+	c.rec.starvedRepeats = id.starvedRepeats
 	dataDir := ""
 	if r.DataDir != nil {
-		dataDir = r.DataDir(number)
+		dataDir = r.DataDir(id.number)
 		c.rec.harnessFailed(os.RemoveAll(dataDir)) // of an earlier attempt
-	}
-	isRepeated := func(record metrics.Record) bool {
-		return mayRepeat && !record.Interrupted && c.rec.stopReason == nil && needsAttempt(c.plan, record)
 	}
 	stages, release := c.rec.interruptible(ctx)
 	defer release()
 	c.run(ctx, stages)
-	suspicion := suspectHooks(c)
-	isUsedUp := wasUsedUp(c)
-	if c.isReusable() && !isUsedUp {
-		result = c.rec.result()
-		repeat = isRepeated(result.Record)
-		if c.rec.stopReason == nil && (repeat || c.plan.mayContinueAfter(result.Record)) {
+	run := &finishedRun{runner: r, cycle: c, id: id, suspicion: suspectHooks(c), isUsedUp: wasUsedUp(c)}
+	if c.isReusable() && !run.isUsedUp {
+		run.result = c.rec.result()
+		result, next := run.decide(ctx)
+		if keepsCluster(c, result.Record, next) {
 			r.kept = c.handOver(result.Record)
-			_ = os.RemoveAll(r.LogDir(number)) // of an earlier attempt; if they stay, they do no harm
-			return result, repeat
+			_ = os.RemoveAll(r.LogDir(id.number)) // of an earlier attempt; if they stay, they do no harm
+			return result, next
 		}
 	}
-	tmp := blockingTmp(c.plan, c.nodes) // while the nodes have their disks
-	result = c.stopAndJudge(ctx, dataDir, r.explainRefusals)
+	run.tmp = blockingTmp(c.plan, c.nodes) // while the nodes have their disks
+	run.result = r.tearDown(ctx, c, dataDir)
+	run.isStopped = true
+	return run.decide(ctx)
+}
+
+// keepsCluster reports whether the next attempt or the next cycle gets the cluster of a run.
+func keepsCluster(c *cycle, record metrics.Record, next followUp) bool {
+	if c.rec.stopReason != nil {
+		return false
+	}
+	return next == nextAttempt || c.plan.mayContinueAfter(record)
+}
+
+// tearDown stops the nodes of a cycle, judges it, and removes the files that its result does not need.
+func (r *Runner) tearDown(ctx context.Context, c *cycle, dataDir string) Result {
+	result := c.stopAndJudge(ctx, dataDir, r.explainRefusals)
 	r.reach = c.killer.reach
 	if result.Record.Verdict != metrics.Pass {
-		_ = keepMergedLog(c.plan, c.rec, r.LogDir(number)) // removeFiles meets the same error
+		_ = keepMergedLog(c.plan, c.rec, r.LogDir(c.plan.number)) // removeFiles meets the same error
 	}
 	c.rec.harnessFailed(r.removeFiles(c.plan, result.Record.Verdict))
 	stop := c.rec.stopReason
@@ -200,36 +211,7 @@ func (r *Runner) attempt(ctx context.Context, number, attempt, starvedRepeats in
 	if stop != nil && stop.Code != event.Unhealthy && result.Record.HarnessError == nil {
 		result.Record.HarnessError = &stop.Message
 	}
-	if result.Record.Verdict != metrics.Pass && !result.Record.Interrupted {
-		if isUsedUp && result.Record.Verdict != metrics.Fail && (stop == nil || stop.Code == event.WriteRefused) {
-			return r.attempt(ctx, number, attempt, starvedRepeats, mayRepeat) // on a new cluster
-		}
-		if tmp != nil && needsHostTmp(result.Record, c.logs.saysCrossDevice) && tmp.Share() == nil {
-			result, repeat = r.attempt(ctx, number, attempt, starvedRepeats, mayRepeat)
-			result.Record.Notes = append(result.Record.Notes, tmpShared)
-			return result, repeat
-		}
-		result.Record.Notes = append(result.Record.Notes, tmpNotes(tmp, c.logs.saysCrossDevice)...)
-	}
-	failures := result.Record.Failures()
-	again := func() (Result, bool) {
-		second, repeat := r.attempt(ctx, number, attempt, starvedRepeats, mayRepeat)
-		if second.Record.Interrupted && len(failures) > 0 {
-			second.Record.UnconfirmedFailure = failures[0].Title
-		}
-		return second, repeat
-	}
-	if r.fallBackToDrive(ctx, c, result.Record) {
-		return again()
-	}
-	if control, note, ok := r.chooseControl(ctx, c, result.Record, suspicion); ok {
-		return r.repeatWithControl(c, control, note, again)
-	}
-	if starvedRepeats == 0 && needsConfirmation(c, result.Record) {
-		starvedRepeats++
-		return r.repeatWithControl(c, r.control, notConfirmed, again)
-	}
-	return result, isRepeated(result.Record)
+	return result
 }
 
 // begin returns an attempt on the cluster that the last one has left, or on a new one.
