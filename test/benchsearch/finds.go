@@ -126,9 +126,9 @@ func (s bugSearch) results(ctx context.Context, o options, b build, kept *result
 	c := &campaign{target: s.target, build: b, seed: s.seed, limit: cmp.Or(o.limit, s.defaultLimit())}
 	var earlier, results []result
 	for _, wanted := range s.bugs {
-		t := trial{Build: b.id, Tuning: b.tuning, Bug: wanted.name, Version: s.version, Seed: s.seed, Limit: c.limit, Parallel: o.parallel, IsBusy: o.allowsBusy}
-		results = append(results, result{trial: t})
-		if r, isKept := kept.byTrial[t]; isKept && !o.repeats {
+		t := runSettings{Build: b.id, Tuning: b.tuning, Bug: wanted.name, Version: s.version, Seed: s.seed, Limit: c.limit, Parallel: o.parallel, IsBusy: o.allowsBusy}
+		results = append(results, result{runSettings: t})
+		if r, isKept := kept.bySettings[t]; isKept && !o.repeats {
 			earlier = append(earlier, r)
 		}
 	}

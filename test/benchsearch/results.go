@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// trial holds all settings on which the time to a bug depends.
-type trial struct {
+// runSettings holds all settings on which the time to a bug depends.
+type runSettings struct {
 	Build    string        `json:"build"`
 	Tuning   string        `json:"tuning,omitempty"`
 	Bug      string        `json:"bug"`
@@ -25,7 +25,7 @@ type trial struct {
 
 // result has the cost until the symptom, or that of the whole search.
 type result struct {
-	trial
+	runSettings
 	cost
 	Cycle     int    `json:"cycle,omitempty"`     // the first one that counts, or the last rejected one
 	Objection string `json:"objection,omitempty"` // why the symptom does not count
@@ -43,14 +43,14 @@ func (r result) campaignDir() string { return filepath.Join(r.Evidence, campaign
 // isOf reports whether the search was for a bug, in a version that has it.
 func (r result) isOf(b bug) bool { return r.Bug == b.name && r.Version == b.version }
 
-// resultFile keeps results between runs. Of two lines for one trial, the later one counts.
+// resultFile keeps results between runs. Of two lines with the same settings, the later one counts.
 type resultFile struct {
-	path    string
-	byTrial map[trial]result
+	path       string
+	bySettings map[runSettings]result
 }
 
 func openResults(folder string) (*resultFile, error) {
-	f := &resultFile{path: filepath.Join(folder, "results.jsonl"), byTrial: map[trial]result{}}
+	f := &resultFile{path: filepath.Join(folder, "results.jsonl"), bySettings: map[runSettings]result{}}
 	text, err := os.ReadFile(f.path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return f, nil
@@ -60,13 +60,13 @@ func openResults(folder string) (*resultFile, error) {
 		if err := json.Unmarshal(line, &r); err != nil {
 			return nil, fmt.Errorf("%s: remove the line %.80q: %w", f.path, line, err)
 		}
-		f.byTrial[r.trial] = r
+		f.bySettings[r.runSettings] = r
 	}
 	return f, err
 }
 
 func (f *resultFile) add(r result) error {
-	f.byTrial[r.trial] = r
+	f.bySettings[r.runSettings] = r
 	file, err := os.OpenFile(f.path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
 	if err != nil {
 		return err

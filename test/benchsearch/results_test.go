@@ -16,7 +16,7 @@ func TestKeptResultSparesOnlyTheSameSearch(t *testing.T) {
 	}
 	o := options{seeds: 1, firstSeed: 1, out: folder + "/missing"} // so a search fails at once
 	s := planSearches(o, planted)[0]
-	want := result{trial: trial{Build: "old", Bug: planted[0].name, Seed: 1, Limit: plantedLimit}, cost: cost{7, 9}, Cycle: 3}
+	want := result{runSettings: runSettings{Build: "old", Bug: planted[0].name, Seed: 1, Limit: plantedLimit}, cost: cost{7, 9}, Cycle: 3}
 	open := func() *resultFile {
 		kept, err := openResults(folder)
 		if err != nil {
@@ -46,7 +46,7 @@ func TestBugCountsOnlyIfTheCorrectTwinPasses(t *testing.T) {
 		10:  {Outcome: metrics.SameFailure, Passed: 2, Failed: 1},
 		20:  {Outcome: metrics.Stale},
 	} {
-		got.add(result{trial: trial{Limit: 3 * time.Minute}, cost: cost{seconds, 2 * seconds}, Cycle: 1, Objection: objectionOf(twin)})
+		got.add(result{runSettings: runSettings{Limit: 3 * time.Minute}, cost: cost{seconds, 2 * seconds}, Cycle: 1, Objection: objectionOf(twin)})
 	}
 	if want := (score{cost: cost{510, 1020}, trials: 4, found: 2, inOneMinute: 1, inThreeMinutes: 2}); got != want {
 		t.Errorf("got %+v, want %+v", got, want)

@@ -30,48 +30,48 @@ func TestEachCallFails(t *testing.T) {
 		for name, scenario := range scenarios() {
 			t.Run(kind+"/"+name, func(t *testing.T) {
 				t.Parallel()
-				for _, c := range runTrial(t, node, scenario, failure{}) {
-					runTrial(t, node, scenario, failure{call: c})
-					runTrial(t, node, scenario, failure{call: c, breaksConnection: true})
+				for _, c := range runTwoHostCycle(t, node, scenario, failure{}) {
+					runTwoHostCycle(t, node, scenario, failure{call: c})
+					runTwoHostCycle(t, node, scenario, failure{call: c, breaksConnection: true})
 				}
 			})
 		}
 	}
 }
 
-// trial is one cycle on two hosts. The faults and the failure hit the first.
-type trial struct {
+// twoHostCycle is one cycle on two hosts. The faults and the failure hit the first.
+type twoHostCycle struct {
 	t            *testing.T
 	target, peer *fakeAgent
 	lab          *attachedLab
 	node         lab.Node // on target
 }
 
-// runTrial returns the calls that the first host has got.
-func runTrial(t *testing.T, like attach.Node, play scenario, fails failure) (calls []call) {
+// runTwoHostCycle returns the calls that the first host has got.
+func runTwoHostCycle(t *testing.T, like attach.Node, play scenario, fails failure) (calls []call) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		tr := &trial{t: t, target: newFakeAgent("192.0.2.1", fails), peer: newFakeAgent("192.0.2.2", failure{})}
+		hc := &twoHostCycle{t: t, target: newFakeAgent("192.0.2.1", fails), peer: newFakeAgent("192.0.2.2", failure{})}
 		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 		defer cancel()
-		opened, err := open(ctx, tr.service(like), agent.Options{}, tr.connect)
-		if !tr.succeeds("open", err) {
+		opened, err := open(ctx, hc.service(like), agent.Options{}, hc.connect)
+		if !hc.succeeds("open", err) {
 			return
 		}
-		tr.lab = opened.(*attachedLab)
-		tr.runCluster(ctx, play)
-		if tr.succeeds("close the lab", tr.lab.Close()) && tr.lab.Err() == nil {
-			tr.want(fails.op != "end", "the lab hides that its host has not healed")
+		hc.lab = opened.(*attachedLab)
+		hc.runCluster(ctx, play)
+		if hc.succeeds("close the lab", hc.lab.Close()) && hc.lab.Err() == nil {
+			hc.want(fails.op != "end", "the lab hides that its host has not healed")
 		}
-		tr.want(!tr.target.snapshot().wasUnguarded, "the node was ended without a journal entry")
-		calls = tr.target.snapshot().calls
+		hc.want(!hc.target.snapshot().wasUnguarded, "the node was ended without a journal entry")
+		calls = hc.target.snapshot().calls
 	})
 	return calls
 }
 
-func (tr *trial) service(like attach.Node) *attach.Service {
+func (hc *twoHostCycle) service(like attach.Node) *attach.Service {
 	service := &attach.Service{}
-	for _, f := range []*fakeAgent{tr.target, tr.peer} {
+	for _, f := range []*fakeAgent{hc.target, hc.peer} {
 		n := like
 		n.Host = f.address.String()
 		n.Address = netip.AddrPortFrom(f.address, clientPort).String()
@@ -83,12 +83,12 @@ func (tr *trial) service(like attach.Node) *attach.Service {
 	return service
 }
 
-func (tr *trial) connect(ctx context.Context, _ *attach.Service, _ agent.Options) ([]*agent.Agent, error) {
-	target, err := tr.target.connect(ctx)
+func (hc *twoHostCycle) connect(ctx context.Context, _ *attach.Service, _ agent.Options) ([]*agent.Agent, error) {
+	target, err := hc.target.connect(ctx)
 	if err != nil {
 		return nil, err
 	}
-	peer, err := tr.peer.connect(ctx)
+	peer, err := hc.peer.connect(ctx)
 	return []*agent.Agent{target, peer}, err
 }
 
@@ -98,62 +98,62 @@ type readyServer struct{ attach.Server }
 func (readyServer) Attached() *attach.Service                       { return &attach.Service{} }
 func (readyServer) Ready(context.Context, cluster.NodeConfig) error { return nil }
 
-func (tr *trial) runCluster(ctx context.Context, play scenario) {
-	c, err := tr.lab.NewCluster(readyServer{}, []cluster.NodeConfig{{Index: 0}, {Index: 1}}, tr.t.TempDir())
+func (hc *twoHostCycle) runCluster(ctx context.Context, play scenario) {
+	c, err := hc.lab.NewCluster(readyServer{}, []cluster.NodeConfig{{Index: 0}, {Index: 1}}, hc.t.TempDir())
 	if err != nil {
-		tr.t.Fatal(err)
+		hc.t.Fatal(err)
 	}
-	tr.node = c.Nodes()[0]
+	hc.node = c.Nodes()[0]
 	starting, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	hasStarted := tr.succeeds("start the cluster", c.Start(starting))
+	hasStarted := hc.succeeds("start the cluster", c.Start(starting))
 	if hasStarted {
-		tr.checkClaims()
-		play(ctx, tr)
+		hc.checkClaims()
+		play(ctx, hc)
 	}
-	if tr.succeeds("close the cluster", c.Close(ctx)) && tr.lab.Err() == nil { // a lost host heals itself
-		state := tr.target.snapshot()
-		tr.want(state.process.PID != 0, "Close has left the node down")
-		tr.want(!state.isFrozen, "Close has left the node frozen")
-		tr.want(state.effects == 0, "a rule is left")
+	if hc.succeeds("close the cluster", c.Close(ctx)) && hc.lab.Err() == nil { // a lost host heals itself
+		state := hc.target.snapshot()
+		hc.want(state.process.PID != 0, "Close has left the node down")
+		hc.want(!state.isFrozen, "Close has left the node frozen")
+		hc.want(state.effects == 0, "a rule is left")
 	}
-	peer := tr.peer.snapshot()
-	tr.want(peer.process.PID == 100 && peer.effects == 0, "the other host is not as it was")
+	peer := hc.peer.snapshot()
+	hc.want(peer.process.PID == 100 && peer.effects == 0, "the other host is not as it was")
 	if hasStarted {
-		tr.checkLog()
+		hc.checkLog()
 	}
 }
 
-func (tr *trial) checkClaims() {
+func (hc *twoHostCycle) checkClaims() {
 	coversPeerPort := func(name string) bool {
 		return strings.HasPrefix(name, "container ") || strings.HasSuffix(name, fmt.Sprint(":", peerPort))
 	}
-	tr.want(slices.ContainsFunc(tr.target.snapshot().claims, coversPeerPort), "another run could attach to the node's second port")
+	hc.want(slices.ContainsFunc(hc.target.snapshot().claims, coversPeerPort), "another run could attach to the node's second port")
 }
 
-func (tr *trial) checkLog() {
-	log, err := tr.node.Log()
-	if tr.succeeds("read the log", err) && tr.lab.Err() == nil {
+func (hc *twoHostCycle) checkLog() {
+	log, err := hc.node.Log()
+	if hc.succeeds("read the log", err) && hc.lab.Err() == nil {
 		text, _ := io.ReadAll(log)
-		tr.want(string(text) == logText, "the log lacks the node's panic")
+		hc.want(string(text) == logText, "the log lacks the node's panic")
 	}
 }
 
 // succeeds reports whether a step had no error. An error must name the failure of the agent, so that nobody blames the service.
-func (tr *trial) succeeds(step string, err error) bool {
-	tr.t.Helper()
+func (hc *twoHostCycle) succeeds(step string, err error) bool {
+	hc.t.Helper()
 	if err == nil {
 		return true
 	}
 	_, isLost := errors.AsType[*agent.LostError](err)
 	namesCause := isLost || strings.Contains(err.Error(), errInjected.Error()) || strings.Contains(err.Error(), "the connection has broken")
-	tr.want(namesCause, fmt.Sprintf("%s: the error hides its cause: %v", step, err))
+	hc.want(namesCause, fmt.Sprintf("%s: the error hides its cause: %v", step, err))
 	return false
 }
 
-func (tr *trial) want(holds bool, otherwise string) {
-	tr.t.Helper()
+func (hc *twoHostCycle) want(holds bool, otherwise string) {
+	hc.t.Helper()
 	if !holds {
-		tr.t.Errorf("with the failure %+v: %s", tr.target.failure, otherwise)
+		hc.t.Errorf("with the failure %+v: %s", hc.target.failure, otherwise)
 	}
 }

@@ -25,25 +25,25 @@ func (c *check) insist(ctx context.Context, steps []load.Step) {
 	if !hasHadFault || ctx.Err() != nil {
 		return
 	}
-	var trials []*trial
+	var retriers []*stepRetrier
 	for _, step := range steps {
 		for _, t := range c.refusers(step, max(recovered, c.period.began)) {
-			trials = append(trials, c.newInsistingTrial(t))
+			retriers = append(retriers, c.newInsistingRetrier(t))
 		}
 	}
-	if len(trials) == 0 {
+	if len(retriers) == 0 {
 		return
 	}
 	c.config.ExpireLogins()
 	var running sync.WaitGroup
-	for _, t := range trials {
+	for _, t := range retriers {
 		running.Go(func() {
 			last, _ := t.run(ctx)
 			t.record(last)
 		})
 	}
 	running.Wait()
-	for _, t := range trials {
+	for _, t := range retriers {
 		if !t.wait.Served && ctx.Err() == nil {
 			c.refused[t.step.Operation] = true
 		}
@@ -84,7 +84,7 @@ func (c *check) hasAcknowledged(operation string, since time.Duration, nodes ...
 	})
 }
 
-func (c *check) newInsistingTrial(t task) *trial {
+func (c *check) newInsistingRetrier(t task) *stepRetrier {
 	step := t.Step
 	if step.Prepare != nil {
 		t.Try = func(ctx context.Context, node int) load.Attempt {
@@ -92,7 +92,7 @@ func (c *check) newInsistingTrial(t task) *trial {
 			return step.Try(ctx, node)
 		}
 	}
-	insisting := newTrial(c, t, c.config.Elapsed(), newLane(c, t.node).candidates(step))
+	insisting := newStepRetrier(c, t, c.config.Elapsed(), newLane(c, t.node).candidates(step))
 	insisting.insists = true
 	insisting.wait.Declined = true
 	return insisting

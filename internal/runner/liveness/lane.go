@@ -33,7 +33,7 @@ func (l *lane) run(ctx context.Context, steps []load.Step) {
 			return
 		}
 		began := config.Elapsed()
-		t := newTrial(l.check, task{step, l.node}, l.from, l.candidates(step))
+		t := newStepRetrier(l.check, task{step, l.node}, l.from, l.candidates(step))
 		last, isServed := t.run(ctx)
 		if t.hasFailed && l.lastServer != cluster.AnyNode {
 			l.check.evidence.addRelapse()
@@ -58,9 +58,9 @@ func (l *lane) run(ctx context.Context, steps []load.Step) {
 	}
 }
 
-// survey records the trial of a step that was given up. If the node serves another independent step, the outage is not total, and
-// each later one that fails gets a trial of its own. Otherwise a known outage of one operation would hide that of the next.
-func (l *lane) survey(ctx context.Context, givenUp *trial, steps []load.Step, failed int) {
+// survey records the retries of a step that was given up. If the node serves another independent step, the outage is not total, and
+// each later one that fails gets a retrier of its own. Otherwise a known outage of one operation would hide that of the next.
+func (l *lane) survey(ctx context.Context, givenUp *stepRetrier, steps []load.Step, failed int) {
 	config := l.check.config
 	outcomes := make([]outcome, len(steps))
 	if steps[failed].IsIndependent && ctx.Err() == nil {
@@ -78,18 +78,18 @@ func (l *lane) survey(ctx context.Context, givenUp *trial, steps []load.Step, fa
 		givenUp.wait.Total = !slices.Contains(outcomes, served) && !servesInOtherLanes && !givenUp.wait.OfUser
 	}
 	givenUp.record(result{})
-	var trials sync.WaitGroup
+	var retriers sync.WaitGroup
 	for i, step := range steps {
 		if i > failed && step.IsIndependent && slices.Contains(outcomes, served) && !(result{outcome: outcomes[i]}).isFinal() {
-			trials.Go(func() {
-				t := newTrial(l.check, task{step, l.node}, config.Elapsed(), l.candidates(step))
+			retriers.Go(func() {
+				t := newStepRetrier(l.check, task{step, l.node}, config.Elapsed(), l.candidates(step))
 				last, _ := t.run(ctx)
 				t.wait.Total = false
 				t.record(last)
 			})
 		}
 	}
-	trials.Wait()
+	retriers.Wait()
 }
 
 // candidates returns the nodes to try in turn, the most promising one first.

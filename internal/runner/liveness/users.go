@@ -81,7 +81,7 @@ func (c *check) awaitUser(ctx context.Context, d debt, step load.Step) bool {
 	if !isOwed || !open.hasFailed && !insists {
 		return true
 	}
-	t := newTrial(c, task{asUser(step, d.client), node}, c.config.Elapsed(), newLane(c, node).candidates(step))
+	t := newStepRetrier(c, task{asUser(step, d.client), node}, c.config.Elapsed(), newLane(c, node).candidates(step))
 	t.insists = insists
 	t.wait.OfUser = true
 	t.wait.Total = false

@@ -22,7 +22,7 @@ const (
 // checkBehaviour runs the checks that need nodes. It stops after one that makes the others meaningless.
 func (b *bench) checkBehaviour(ctx context.Context, emit func(string, error)) {
 	var healed, secondHeal error
-	effect, left := b.run(ctx, func(t *trial) error {
+	effect, left := b.run(ctx, func(t *injectionRun) error {
 		if err := t.inject(ctx); err != nil {
 			return err
 		}
@@ -64,14 +64,14 @@ func (b *bench) checkBehaviour(ctx context.Context, emit func(string, error)) {
 	}
 }
 
-func (t *trial) hold(ctx context.Context) {
+func (t *injectionRun) hold(ctx context.Context) {
 	if t.fault.Duration == 0 {
 		return
 	}
 	wait.Sleep(ctx, min(max(t.fault.Duration, minHold), maxHold))
 }
 
-func (t *trial) checkEvidence() error {
+func (t *injectionRun) checkEvidence() error {
 	switch w := t.injection.Window(); {
 	case !w.Effective:
 		return errors.New("no effect: " + w.Reason)
@@ -84,7 +84,7 @@ func (t *trial) checkEvidence() error {
 }
 
 // healAgain asks the fault itself, because the harness would answer in its place.
-func (t *trial) healAgain(ctx context.Context) error {
+func (t *injectionRun) healAgain(ctx context.Context) error {
 	own := t.spy.Injection
 	before := fmt.Sprintf("%+v", own.Window()) // a copy, also if the fault shares its maps
 	if err := own.Heal(ctx); err != nil {
@@ -96,7 +96,7 @@ func (t *trial) healAgain(ctx context.Context) error {
 	return nil
 }
 
-func (t *trial) injectAndHeal(ctx context.Context) error {
+func (t *injectionRun) injectAndHeal(ctx context.Context) error {
 	if err := t.inject(ctx); err != nil {
 		return err
 	}
@@ -104,18 +104,18 @@ func (t *trial) injectAndHeal(ctx context.Context) error {
 }
 
 func (b *bench) healAtOnce(ctx context.Context) (err, left error) {
-	return b.run(ctx, func(t *trial) error { return t.injectAndHeal(ctx) })
+	return b.run(ctx, func(t *injectionRun) error { return t.injectAndHeal(ctx) })
 }
 
 func (b *bench) healCancelled(ctx context.Context) (err, left error) {
-	return b.run(ctx, func(t *trial) error {
+	return b.run(ctx, func(t *injectionRun) error {
 		t.spy.cancelsHeal = true
 		return t.injectAndHeal(ctx)
 	})
 }
 
 func (b *bench) healAfterDeath(ctx context.Context) (err, left error) {
-	return b.run(ctx, func(t *trial) error {
+	return b.run(ctx, func(t *injectionRun) error {
 		if err := t.inject(ctx); err != nil {
 			return err
 		}
@@ -132,7 +132,7 @@ func (b *bench) healAfterDeath(ctx context.Context) (err, left error) {
 // cancelInjection cancels at the start of an injection, and in its middle. The fault may fail or succeed, but must not stay.
 func (b *bench) cancelInjection(ctx context.Context) (err, left error) {
 	for _, after := range []time.Duration{0, b.injectTime / 2} {
-		err, left = b.run(ctx, func(t *trial) error {
+		err, left = b.run(ctx, func(t *injectionRun) error {
 			t.spy.cancelAfter = &after
 			err := t.inject(ctx)
 			if err == nil {
@@ -158,7 +158,7 @@ func (b *bench) sameSeed(ctx context.Context) (err, left error) {
 	}
 	chosen := map[choice][]int{}
 	for _, seed := range []uint64{1, 1, 2, 2, 3, 3} {
-		err, left = b.run(ctx, func(t *trial) error {
+		err, left = b.run(ctx, func(t *injectionRun) error {
 			t.seed = seed
 			if err := t.injectAndHeal(ctx); err != nil {
 				return err

@@ -19,7 +19,7 @@ const leftoverTimeout = fault.HealTimeout
 
 // checkHealthy checks that the nodes run and answer, unless the evidence explains their end. The harness has already looked for
 // stopped ones.
-func (t *trial) checkHealthy(ctx context.Context) error {
+func (t *injectionRun) checkHealthy(ctx context.Context) error {
 	excused := t.killed
 	if t.injection != nil {
 		w := t.injection.Window()

@@ -15,14 +15,14 @@ import (
 // minTimeout is the default quorum timeout. A faster failure is no timeout.
 const minTimeout = 200 * time.Millisecond
 
-// trial repeats one step until it is served, or has had its time. A new attempt does not wait for one that hangs.
-type trial struct {
+// stepRetrier repeats one step until it is served, or has had its time. A new attempt does not wait for one that hangs.
+type stepRetrier struct {
 	errors message.Tally
 	check  *check
 	step   load.Step
 	nodes  []int // to try in turn
 	wait   history.LivenessWait
-	// insists is set if only a refusal that the description lists ends the trial.
+	// insists is set if only a refusal that the description lists ends the retries.
 	insists bool
 
 	hasProblem  bool // other than that of a node that does not lead
@@ -33,16 +33,16 @@ type trial struct {
 	releaseLoad func()        // nil unless the other clients wait
 }
 
-func newTrial(c *check, t task, from time.Duration, nodes []int) *trial {
+func newStepRetrier(c *check, t task, from time.Duration, nodes []int) *stepRetrier {
 	hasServed := c.evidence.hasServedAt(nodes) || c.view.Occasion == load.AfterRead
-	return &trial{check: c, step: t.Step, nodes: nodes, wait: history.LivenessWait{
+	return &stepRetrier{check: c, step: t.Step, nodes: nodes, wait: history.LivenessWait{
 		Operation: t.Operation, Key: t.Key, Node: t.node, From: from, Until: from,
 		Allowance: t.Allowance + c.baseline.latency(t.Step), Error: "no response", Total: !hasServed,
 	}}
 }
 
-// run returns the attempt that has ended the trial, or false if there was none.
-func (t *trial) run(ctx context.Context) (last result, isServed bool) {
+// run returns the attempt that has ended the retries, or false if there was none.
+func (t *stepRetrier) run(ctx context.Context) (last result, isServed bool) {
 	last, t.wait.Served = t.repeat(ctx)
 	if t.releaseLoad != nil {
 		t.releaseLoad()
@@ -54,7 +54,7 @@ func (t *trial) run(ctx context.Context) (last result, isServed bool) {
 }
 
 // record adds the result of run to the evidence.
-func (t *trial) record(last result) {
+func (t *stepRetrier) record(last result) {
 	if t.wait.Served {
 		t.check.evidence.addResult(t.step, last)
 	}
@@ -63,7 +63,7 @@ func (t *trial) record(last result) {
 	}
 }
 
-func (t *trial) repeat(ctx context.Context) (last result, isServed bool) {
+func (t *stepRetrier) repeat(ctx context.Context) (last result, isServed bool) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	results := make(chan result)
@@ -96,13 +96,13 @@ func (t *trial) repeat(ctx context.Context) (last result, isServed bool) {
 	}
 }
 
-func (t *trial) isEndedBy(r result) bool {
+func (t *stepRetrier) isEndedBy(r result) bool {
 	isInsisting := t.insists && r.outcome == declined && !r.isListed
 	return r.isFinal() && !isInsisting
 }
 
 // launch starts an attempt, and returns a channel that fires when the next one must start although this one hangs.
-func (t *trial) launch(ctx context.Context, results chan<- result) <-chan time.Time {
+func (t *stepRetrier) launch(ctx context.Context, results chan<- result) <-chan time.Time {
 	config := t.check.config
 	node := t.nodes[len(t.wait.Attempts)%len(t.nodes)]
 	t.wait.Attempts = append(t.wait.Attempts, config.Elapsed())
@@ -118,10 +118,10 @@ func (t *trial) launch(ctx context.Context, results chan<- result) <-chan time.T
 	return time.After(t.untilLimit(max(config.Limit/5, t.check.baseline.latency(t.step))))
 }
 
-func (t *trial) lastLaunch() time.Duration { return t.wait.Attempts[len(t.wait.Attempts)-1] }
+func (t *stepRetrier) lastLaunch() time.Duration { return t.wait.Attempts[len(t.wait.Attempts)-1] }
 
 // untilLimit shortens a pause, so that a service that recovers just in time gets an attempt.
-func (t *trial) untilLimit(pause time.Duration) time.Duration {
+func (t *stepRetrier) untilLimit(pause time.Duration) time.Duration {
 	left := t.wait.From + t.check.config.Limit + t.step.Allowance - t.check.config.Elapsed()
 	if left <= 0 {
 		return pause
@@ -129,7 +129,7 @@ func (t *trial) untilLimit(pause time.Duration) time.Duration {
 	return min(pause, left)
 }
 
-func (t *trial) pauseAfter(r result) time.Duration {
+func (t *stepRetrier) pauseAfter(r result) time.Duration {
 	config := t.check.config
 	switch {
 	case r.outcome == throttled:
@@ -144,7 +144,7 @@ func (t *trial) pauseAfter(r result) time.Duration {
 	return t.untilLimit(min(config.Limit/5, config.Interval))
 }
 
-func (t *trial) hasHadItsTime() bool {
+func (t *stepRetrier) hasHadItsTime() bool {
 	until := t.check.config.Elapsed()
 	if t.step.IsPatient {
 		until = t.wait.Until
@@ -160,8 +160,8 @@ func (t *trial) hasHadItsTime() bool {
 	return hasTriedEnough && until-t.wait.From-t.wait.Allowance >= patience
 }
 
-// isExcused reports whether a refusal ends the trial without a result. A single user may have used up a quota of its own.
-func (t *trial) isExcused(r result) bool {
+// isExcused reports whether a refusal ends the retries without a result. A single user may have used up a quota of its own.
+func (t *stepRetrier) isExcused(r result) bool {
 	if t.wait.OfUser {
 		return r.outcome == throttled || r.outcome == refused && r.isListed
 	}
@@ -170,7 +170,7 @@ func (t *trial) isExcused(r result) bool {
 
 // hasLostToOthers reports whether a node refuses the check while it serves the workload, as a rate limit does. The check after the
 // load has no such competition.
-func (t *trial) hasLostToOthers(r result) bool {
+func (t *stepRetrier) hasLostToOthers(r result) bool {
 	isRefusal := r.outcome == refused || r.outcome == throttled
 	if !isRefusal || t.check.view.Occasion != load.DuringLoad || t.isOverdue(r.began) {
 		return false
@@ -178,18 +178,18 @@ func (t *trial) hasLostToOthers(r result) bool {
 	return t.hasServedOthers(r.node)
 }
 
-// hasServedOthers reports whether one of some nodes has acknowledged a change of the history during the trial.
-func (t *trial) hasServedOthers(nodes ...int) bool {
+// hasServedOthers reports whether one of some nodes has acknowledged a change of the history during the retries.
+func (t *stepRetrier) hasServedOthers(nodes ...int) bool {
 	return slices.ContainsFunc(t.check.config.Clients.Ended(t.wait.Attempts[0]), func(op history.Operation) bool {
 		return slices.Contains(nodes, op.Node) && op.Kind != history.Read && op.Outcome == history.OK && op.Invoked >= t.wait.From
 	})
 }
 
-func (t *trial) isOverdue(at time.Duration) bool {
+func (t *stepRetrier) isOverdue(at time.Duration) bool {
 	return at-t.wait.From-t.wait.Allowance > t.check.config.Limit
 }
 
-func (t *trial) addFailure(r result) {
+func (t *stepRetrier) addFailure(r result) {
 	isByDesign := r.outcome == redirected || !t.step.IsRead && isReplica(t.check.config, r.node)
 	if !isByDesign || !t.hasProblem {
 		t.wait.Error = r.problem
@@ -216,7 +216,7 @@ func (t *trial) addFailure(r result) {
 	}
 }
 
-func (t *trial) addRefusal(r result) {
+func (t *stepRetrier) addRefusal(r result) {
 	isFirst := t.wait.Status == 0
 	t.wait.Declined = true
 	t.wait.Status = r.code
@@ -228,7 +228,7 @@ func (t *trial) addRefusal(r result) {
 }
 
 // yieldToLimiter keeps the harness from using up the allowance that the step waits for: the other clients pause.
-func (t *trial) yieldToLimiter(r result) {
+func (t *stepRetrier) yieldToLimiter(r result) {
 	t.refusals++
 	t.isRefused = true
 	t.renew()
@@ -251,7 +251,7 @@ func (t *trial) yieldToLimiter(r result) {
 }
 
 // renew restarts the limit of a refused step with each success of the check, which may have taken its allowance.
-func (t *trial) renew() {
+func (t *stepRetrier) renew() {
 	if !t.isRefused {
 		return
 	}

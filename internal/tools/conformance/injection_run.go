@@ -27,7 +27,7 @@ const (
 	pollInterval  = 10 * time.Millisecond
 )
 
-// bench starts a new cluster for each trial of a fault.
+// bench starts a new cluster for each injection of a fault.
 type bench struct {
 	fault         fault.Fault
 	settings      cycle.Settings
@@ -70,8 +70,8 @@ func newBench(r runner.Registry, c runner.Campaign, f fault.Fault) (b *bench, er
 	return b, err
 }
 
-// trial is one injection into a cluster of its own.
-type trial struct {
+// injectionRun is one injection into a cluster of its own.
+type injectionRun struct {
 	*bench
 	nodes     lab.Cluster
 	configs   []cluster.NodeConfig
@@ -85,9 +85,9 @@ type trial struct {
 }
 
 // run returns the error of a check, and what the fault has left behind.
-func (b *bench) run(ctx context.Context, check func(*trial) error) (err, left error) {
+func (b *bench) run(ctx context.Context, check func(*injectionRun) error) (err, left error) {
 	before := b.processes()
-	t := &trial{bench: b}
+	t := &injectionRun{bench: b}
 	if err = t.start(ctx); err == nil {
 		if err = check(t); err == nil {
 			left = t.checkHealthy(ctx)
@@ -99,7 +99,7 @@ func (b *bench) run(ctx context.Context, check func(*trial) error) (err, left er
 	return err, errors.Join(left, b.checkLinks(ctx), b.checkProcesses(ctx, before))
 }
 
-func (t *trial) push(step func(context.Context) error) { t.cleanup = append(t.cleanup, step) }
+func (t *injectionRun) push(step func(context.Context) error) { t.cleanup = append(t.cleanup, step) }
 
 func (b *bench) tempDir() (string, error) {
 	parent := ""
@@ -113,7 +113,7 @@ func (b *bench) tempDir() (string, error) {
 	return dir, os.Chmod(dir, 0o755) // a node may run as another user
 }
 
-func (t *trial) start(ctx context.Context) error {
+func (t *injectionRun) start(ctx context.Context) error {
 	dir, err := t.tempDir()
 	if err != nil {
 		return err
@@ -152,7 +152,7 @@ func (t *trial) start(ctx context.Context) error {
 }
 
 // startWrites keeps the system busy with the warm-up of its workload. It returns once a write was acknowledged.
-func (t *trial) startWrites(ctx, ready context.Context) error {
+func (t *injectionRun) startWrites(ctx, ready context.Context) error {
 	env := cycle.Env(t.settings, t.server, t.service.Traits(), t.configs, 1)
 	env.Rand = rand.New(rand.NewPCG(0, 0))
 	w, err := t.workload.New(env)
@@ -192,7 +192,7 @@ func (t *trial) startWrites(ctx, ready context.Context) error {
 }
 
 // inject injects the fault, again and again while it finds no target.
-func (t *trial) inject(ctx context.Context) (err error) {
+func (t *injectionRun) inject(ctx context.Context) (err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, injectTimeout, fmt.Errorf("not injected within %v", injectTimeout))
 	t.push(func(context.Context) error { cancel(); return nil }) // as in a cycle, the context outlives the injection
 	f := t.spy.fault
