@@ -22,10 +22,10 @@ func nodeSet(nodes []int) string {
 	return strings.Join(each.Map(slices.Sorted(slices.Values(nodes)), strconv.Itoa), "+")
 }
 
-// victimOf returns the same node of a role in all moves of a chain.
+// victimOf returns one node of a role. It is the same node in all moves of a chain.
 func (m *move) victimOf(role string) string { return nodeSet(m.victims(role)) }
 
-// victims returns that node as a list.
+// victims returns the node of victimOf as a list.
 func (m *move) victims(role string) []int {
 	members := m.cluster.members(role)
 	return []int{members[m.victim%len(members)]}
@@ -39,7 +39,7 @@ func (m *move) followerOf(role string) string {
 	return m.victimOf(role)
 }
 
-// oneOf returns the leader, which runs other code, as often as the other nodes together.
+// oneOf returns one node of a role. If the role has a primary, it returns that in half of the cases, because it runs other code.
 func (m *move) oneOf(role string) string {
 	if m.cluster.hasPrimary(role) && m.random.IntN(2) == 0 {
 		return primary
@@ -47,7 +47,7 @@ func (m *move) oneOf(role string) string {
 	return m.followerOf(role)
 }
 
-// drawNodes hits each role equally often.
+// drawNodes returns a random selector of nodes. If the roles differ, it mostly names a role, and each role is equally likely.
 func (m *move) drawNodes() string {
 	if m.cluster.hasDifferentRoles() && m.random.IntN(4) > 0 {
 		return pick(m.random, m.Roles...).Name
@@ -56,7 +56,7 @@ func (m *move) drawNodes() string {
 	return pick(m.random, primary, primary, primary, victim, victim, victim, peer, "all", "majority", "minority")
 }
 
-// putOnEach hits several nodes with one fault, or each with its own.
+// putOnEach adds one fault that hits all given nodes. If the fault accepts only one node, it adds a copy for each.
 func (m *move) putOnEach(f fault.Fault, nodes []int) {
 	if all, isAccepted := m.set(f, f.Aim(m.size, 0).Param, nodeSet(nodes)); isAccepted || f.Aim(m.size, 0).Param == "" {
 		m.put(all, 0)
@@ -78,10 +78,12 @@ func needsData(f fault.Fault) bool {
 	return losesDisks || changesOnlyFiles || f.Spec.ConflictKey == injection.DiskKey
 }
 
-// holders returns the nodes with data that come closest to a target.
+// holders narrows a selector of nodes, such as "all", to the nodes that hold data. If it names none of those, holders draws one, or a
+// majority of them for "majority".
 func (m *move) holders(target string) string {
 	holding := m.Roles.Holding(m.size)
-	if len(holding) == m.size || target == primary && !slices.ContainsFunc(m.Roles, history.Role.IsFrontEnd) {
+	isPrimaryWithData := target == primary && !slices.ContainsFunc(m.Roles, history.Role.IsFrontEnd)
+	if len(holding) == m.size || isPrimaryWithData {
 		return target
 	}
 	shuffle(m.random, holding)
@@ -97,7 +99,8 @@ func (m *move) holders(target string) string {
 	return nodeSet(holding[:1])
 }
 
-// withPartner limits a fault on the links of a role to one that the profile shows. Without one, it hits all links of its nodes.
+// withPartner chooses the other end for a fault on the links of a role. In two of three cases, that is one role with which the profile
+// shows a link. Otherwise, the fault hits all links of its nodes.
 func (m *move) withPartner(f fault.Fault, target string) fault.Fault {
 	role := m.cluster.canonical(target)
 	var partners []string

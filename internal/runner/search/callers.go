@@ -25,8 +25,9 @@ func (p requestPlace) atCaller(m *move, f fault.Fault) fault.Fault {
 	return m.with(m.aimed(f, m.cluster.selector(p.From)), p.params(m))
 }
 
-// addEndOfCaller lets the operation run alone in the first try, as in the sweep. Under load, the end of a node also interrupts all its
-// other requests, and only trials could tell which one is guilty.
+// addEndOfCaller adds the targets that end a caller while it waits for the response. For an urgent change, the first try runs its
+// operation alone, as in the sweep. Under load, the end of a node also interrupts its other requests, and only trials could tell which
+// one caused a failure.
 func (p requestPlace) addEndOfCaller(s *service, t *tactic) {
 	underLoad := p.target(s, t, "", func(m *move, f fault.Fault) { m.put(m.lasting(p.atCaller(m, f), briefDown), 0) })
 	try, hasOperation := s.firstTries[p.String()]
@@ -49,7 +50,8 @@ func (p requestPlace) addEndOfCaller(s *service, t *tactic) {
 	s.table.add(underLoad, atCallers, p.Link())
 }
 
-// addPauseOfCaller stays below the recovery limit, because a paused node may hold locks that all others need.
+// addPauseOfCaller adds the target that pauses a caller while it waits for the response. The pause aims at half of the recovery limit,
+// because a paused node may hold locks that all others need.
 func (p requestPlace) addPauseOfCaller(s *service, t *tactic) {
 	one := p.target(s, t, "", func(m *move, f fault.Fault) {
 		m.put(m.lasting(p.atCaller(m, f), s.outlasting(s.recoveryLimit()/2)), 0)
@@ -61,7 +63,7 @@ func (p requestPlace) addPauseOfCaller(s *service, t *tactic) {
 	s.table.add(one, waiting, "paused callers", p.Link())
 }
 
-// findFirstTries takes the profile of the survey, and returns service.firstTries.
+// findFirstTries returns, for each request in the survey's profile, the first operation that causes it.
 func (s *service) findFirstTries(seen *profile.Profile) map[string]sweepTry {
 	tries := map[string]sweepTry{}
 	for _, request := range seen.Requests {

@@ -22,7 +22,7 @@ type Cycle struct {
 	Observes profile.Subject
 	Limit    time.Duration // for its load, after which no further round begins; 0 for none
 
-	load     setup // that reaches its steps again, if it is heavy
+	load     setup // zero unless its load is heavy; the steps that it finds need this load again
 	moves    []booking
 	isQueued bool // behind another cycle of its cluster
 }
@@ -40,13 +40,16 @@ type chain struct {
 	options   schedule.Options
 	remaining time.Duration // of the search
 	avoided   avoidance
-	victim    int // among the members of a role; damage from one move stays there for the next
+	victim    int // selects the same member of a role in all moves, so that their damage adds up
 
 	cycle Cycle
 	moves []*move // in the order of their bookings in the cycle
 }
 
-// writeChain returns a cycle that begins with a target. Its length varies, because a later restart can hide damage to data.
+// writeChain returns a cycle that begins with a target. It adds moves of the same activity and setup until the chain has its length,
+// has used its time, or no target suits it.
+//
+// The length is drawn. Short chains are needed too, because a later restart can repair damaged data before the final read sees it.
 func writeChain(s *service, first *target, avoided avoidance, remaining time.Duration) Cycle {
 	c := &chain{service: s, options: optionsFor(s, first), remaining: remaining, avoided: avoided, victim: s.random.IntN(1 << 16)}
 	isUrgent := first.urgency() > inDepth
@@ -72,7 +75,8 @@ func writeChain(s *service, first *target, avoided avoidance, remaining time.Dur
 		fits := s.timeFor(t) <= remaining-c.cycle.plannedTime()
 		return t.setup == first.setup && !mayMissAgain && !isRejected[t] && fits && !s.table.costsMore(t, first)
 	}
-	limit := scale(s.speed.chainTime(), min(1, cmp.Or(first.activity().share, 1))) // or one chain would exceed its share of a short search
+	// An activity with a small share gets shorter chains. Otherwise one chain could exceed its share of a short search.
+	limit := scale(s.speed.chainTime(), min(1, cmp.Or(first.activity().share, 1)))
 	for len(c.cycle.moves) < length && c.cycle.plannedTime() < limit {
 		t := c.nextTarget(first.activity(), isUrgent, suits)
 		if t == nil {
@@ -87,8 +91,11 @@ func writeChain(s *service, first *target, avoided avoidance, remaining time.Dur
 	return c.finish(first)
 }
 
-// nextTarget returns the target of another move, or nil. Once each role and link has had its first tries, an urgent chain is filled
-// up with further ones, which cost much less than a cycle of their own.
+// nextTarget returns the target of the chain's next move, or nil to end the chain.
+//
+// An urgent chain, which began with a first try, prefers other first tries. If none suits it, it takes tries in depth, which cost much
+// less here than in a cycle of their own. It does that only up to Tuning.BreadthLength moves, and only if no first try with at least
+// the priority everyday is waiting.
 func (c *chain) nextTarget(activity *branch, isUrgent bool, suits func(*target) bool) *target {
 	if isUrgent {
 		t := activity.choose(func(t *target) bool { return suits(t) && t.urgency() > inDepth })
@@ -118,7 +125,9 @@ func optionsFor(s *service, t *target) schedule.Options {
 	return o
 }
 
-// drawWorkload prefers the general workload, which shows the most bugs. A heavy load does not, because it costs the most per change.
+// drawWorkload returns the workload for a target that names none. A first try gets the general workload, which shows the most bugs.
+// Other tries draw from Settings.Workloads, where a repeated name is more likely. A target with its own burst ignores such repeats,
+// because the general workload costs the most per change.
 func drawWorkload(s *service, t *target) string {
 	switch {
 	case t.burst > 0:
@@ -129,12 +138,14 @@ func drawWorkload(s *service, t *target) string {
 	return pick(s.random, s.Workloads...)
 }
 
+// draft lets a target write a move, which is not yet part of the chain.
 func (c *chain) draft(t *target) *move {
 	m := &move{chain: c, target: t, size: cmp.Or(t.nodes, c.Nodes), unit: c.speed.unit()}
 	t.write(m)
 	return m
 }
 
+// add books a move, and inserts it into the chain. Other targets may then share its round.
 func (c *chain) add(m *move) {
 	place := placeOf(m, c.moves)
 	c.moves = slices.Insert(c.moves, place, m)
@@ -142,6 +153,7 @@ func (c *chain) add(m *move) {
 	c.fillRound(m)
 }
 
+// finish writes the schedule of the chain, and tells each booking the position of its first fault.
 func (c *chain) finish(first *target) Cycle {
 	var rounds []string
 	faults := 0
@@ -168,7 +180,7 @@ func (c *chain) finish(first *target) Cycle {
 	return c.cycle
 }
 
-// setLoad completes the options of a cycle with some rounds.
+// setLoad sets the clients and the number of changes of a cycle, given its number of rounds.
 func (c *chain) setLoad(first *target, rounds int) {
 	o := &c.options
 	writes := c.Writes

@@ -36,7 +36,7 @@ func addCrashPoints(s *service) {
 	}
 }
 
-// addPoints takes the faults in turn. Each try has a longer recording, and so more data.
+// addPoints adds a target for crash points whose tries use the faults in turn. Later tries run longer.
 func addPoints(s *service, t target, faults []fault.Fault, workload string) {
 	if len(faults) == 0 {
 		return

@@ -10,7 +10,8 @@ import (
 	"chaosctl/internal/sys/filecall"
 )
 
-// failingNodes returns all replicas in the first of three tries, because healthy peers would repair the damage of one.
+// failingNodes returns the nodes whose disks fail in this try. Every third try, starting with the first, takes all nodes of the role,
+// because healthy peers would repair the damage of one. The other tries take one node.
 func failingNodes(m *move, role string) []int {
 	if m.target.tries%3 == 0 {
 		return m.cluster.members(role)
@@ -18,8 +19,9 @@ func failingNodes(m *move, role string) []int {
 	return m.victims(role)
 }
 
-// followError lets the tries of a target take turns at the endings. The node first acknowledges new changes, because many bugs lose
-// only those.
+// followError adds what happens to the nodes after a disk error: a crash, a clean stop, or nothing. crashplan.EndingOfTry varies that
+// between the tries of a target. The service must first acknowledge a new change, because many bugs lose only the changes after the
+// error.
 func followError(m *move, nodes []int) {
 	turn := crashplan.EndingOfTry(m.target.tries)
 	ending, ok := m.crash()
@@ -44,7 +46,8 @@ func cleanStop(m *move) *kind {
 	return nil
 }
 
-// errorGroup returns the branch for the errors at a step. The many steps of a replica that returns mostly repeat those of the load.
+// errorGroup returns the branch for the errors at a step. Catch-up and failover share one branch, because their many steps mostly
+// repeat those of the load.
 func errorGroup(step profile.Step, activity string) string {
 	switch step.Phase {
 	case profile.Load:
@@ -55,7 +58,7 @@ func errorGroup(step profile.Step, activity string) string {
 	return "replication"
 }
 
-// errorTactics returns those that can make a call fail.
+// errorTactics returns the tactics that can make a file call fail.
 func errorTactics(s *service, call string) []*tactic {
 	return slices.DeleteFunc(s.tacticsFor(fault.OnStep), func(t *tactic) bool { return !t.isError() || !t.accepts(call) })
 }
@@ -74,7 +77,8 @@ func addUnprofiledErrors(s *service) {
 // list and its header, all to one file. Its rollback may be wrong for only one of them. Replicas leave this to the crash points
 // of one node, which cost a fraction.
 func addLargeCommits(s *service, role string) {
-	if s.LargeWorkload == "" || s.cluster.isReplicated(role) && len(s.CrashPoints) > 0 {
+	isLeftToCrashPoints := s.cluster.isReplicated(role) && len(s.CrashPoints) > 0
+	if s.LargeWorkload == "" || isLeftToCrashPoints {
 		return
 	}
 	for rank, t := range errorTactics(s, filecall.Write) {

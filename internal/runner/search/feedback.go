@@ -13,19 +13,21 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// timeoutsPerAllowance gives the first estimate for the timeout after a silent fault.
+// timeoutsPerAllowance estimates a service's timeout after a silent fault: the allowance of the cycle, divided by this number.
 const timeoutsPerAllowance = 15
 
-// booking is the time that a move is expected to take. Its target pays that at once, so that other clusters get other targets.
+// booking is the time that a move is expected to take. The target is charged before the cycle runs, so that clusters that are planned
+// meanwhile get other targets.
 type booking struct {
 	target   *target
-	position int // of its first fault in the schedule
-	estimate time.Duration
-	planned  time.Duration // the estimate, shortened by experience
-	cost     time.Duration
+	position int           // of its first fault in the schedule
+	estimate time.Duration // on the clock
+	planned  time.Duration // the estimate, less the part that the last try of its branch did not need
+	cost     time.Duration // charged to the target
 }
 
-// book charges a share of the time of a move: all of it with 1, half of it with 2.
+// book counts a move as a pending try, and charges its estimated time, divided by share, to its target. The nth try of a target costs
+// n times as much as the first, unless the target draws new parameters each time.
 func book(m *move, share time.Duration) booking {
 	t := m.target
 	work := m.speed.unit()/2 + m.speed.burstTime(m.options.Burst) + m.options.CrashPoints
@@ -55,7 +57,8 @@ func book(m *move, share time.Duration) booking {
 	return b
 }
 
-// markQueued lets the activity of a cycle pay only at its end. Otherwise it would get no other cluster while the cycle waits.
+// markQueued takes the cost of a cycle off its activity until the cycle has run. The cycle waits behind others on its cluster, and the
+// activity should be able to get another cluster meanwhile. The branches below the activity stay charged.
 func (c *Cycle) markQueued() {
 	c.isQueued = true
 	for _, b := range c.moves {
@@ -63,7 +66,7 @@ func (c *Cycle) markQueued() {
 	}
 }
 
-// Cancel gives the targets of a cycle their tries and their time back.
+// Cancel undoes the bookings of a cycle: its targets get their tries and their time back.
 func (c Cycle) Cancel() {
 	for _, b := range c.moves {
 		b.target.tries--
@@ -77,7 +80,11 @@ func (c Cycle) Cancel() {
 
 func scale(d time.Duration, factor float64) time.Duration { return time.Duration(factor * float64(d)) }
 
-// Learn replaces the estimates of a cycle with its measured time, and returns the names of the targets that it has tried.
+// Learn takes the record of a cycle, and returns the names of the targets that its faults have hit.
+//
+// It adds the targets that the record's profile reveals. It then cancels the bookings of the cycle, and charges again each move that
+// the cycle has reached, scaled by the measured time. A miss costs Tuning.WasteFactor times as much, and so does each move of a cycle
+// that has only repeated a failure.
 func (g *Generator) Learn(c Cycle, r metrics.Record) (tried []string) {
 	g.observe(r, c.load, c.Observes == profile.Operations)
 	g.outages.addBacklog(c.moves[0].target, r)
@@ -96,7 +103,8 @@ func (g *Generator) Learn(c Cycle, r metrics.Record) (tried []string) {
 		t := b.target
 		t.tries++
 		window := windowAt(r, b.position)
-		hasHit := r.Control || window != nil && hasHitPlace(*window)
+		hadEffect := window != nil && hasHitPlace(*window)
+		hasHit := r.Control || hadEffect // a control has no fault that could miss
 		if t.needsPass && r.Verdict != metrics.Pass {
 			hasHit = false
 		}
@@ -121,11 +129,13 @@ func (g *Generator) Learn(c Cycle, r metrics.Record) (tried []string) {
 	return tried
 }
 
-// observe takes the measurements and the profile of a record, and the load of its cycle if that was heavy.
+// observe updates the measured times from a record, and adds the targets that its profile reveals. The record of the survey also fills
+// the table for the first time. The argument load is the setup of the cycle if its load was heavy, and zero otherwise.
 func (g *Generator) observe(r metrics.Record, load setup, isSurvey bool) {
 	g.speed.add(r)
 	hasSurvey := r.Profile != nil && r.Profile.Survey != nil
-	opens := !g.hasTargets && (isSurvey || hasSurvey)
+	endsSurvey := isSurvey || hasSurvey // a survey that has failed may have no result
+	opens := !g.hasTargets && endsSurvey
 	if opens && hasSurvey {
 		g.applySurvey(r.Profile.Survey)
 		g.firstTries = g.findFirstTries(r.Profile)
@@ -143,18 +153,21 @@ func (g *Generator) observe(r metrics.Record, load setup, isSurvey bool) {
 	}
 }
 
-// hasHitPlace is false for a fault that has only made its callers connect again.
+// hasHitPlace reports whether a fault had an effect. A fault that aims at a request must have hit one: it is not enough that its
+// callers had to reconnect.
 func hasHitPlace(w history.FaultWindow) bool {
 	hits, aimsAtRequest := w.Facts[history.RequestsHit]
-	return w.Effective && (!aimsAtRequest || hits > 0)
+	missedRequest := aimsAtRequest && hits <= 0
+	return w.Effective && !missedRequest
 }
 
-// wasReached is false if the chain has ended before the move. The first one pays for a cluster that did not start.
+// wasReached reports whether the cycle got as far as the move. The first move always counts, so it pays for a cluster that did not
+// start.
 func (b booking) wasReached(r metrics.Record) bool {
 	return b.position == 0 || windowAt(r, b.position) != nil
 }
 
-// Recall takes the record of an earlier run of the campaign into account.
+// Recall takes a record for which the generator has no booking, such as one from before a resume. Its tried targets count as hit.
 func (g *Generator) Recall(r metrics.Record) {
 	g.observe(r, g.heavyLoadOf(r), false)
 	g.repeats.add("", r)
@@ -168,7 +181,7 @@ func (g *Generator) Recall(r metrics.Record) {
 	}
 }
 
-// heavyLoadOf returns about the load of a stored cycle, unless that was light.
+// heavyLoadOf estimates the setup of a stored cycle from its number of acknowledged operations. It returns zero for a light load.
 func (g *Generator) heavyLoadOf(r metrics.Record) setup {
 	if r.OK < g.tuning.HeavyBurst/2 {
 		return setup{}

@@ -21,7 +21,7 @@ type Generator struct {
 	hasTargets  bool
 }
 
-// New returns a generator. If it begins with a survey, it gets its targets only with the record of that.
+// New returns a generator. If the search opens with a survey, the table gets its targets only when Learn has the survey's record.
 func New(c Config) *Generator {
 	s := newService(c)
 	g := &Generator{service: s, places: newPlaces(s), sweep: sweep{service: s}, repeats: newRepeatCounts()}
@@ -32,14 +32,14 @@ func New(c Config) *Generator {
 	return g
 }
 
-// addTargets adds those that need no profile.
+// addTargets adds the targets that follow from the description of the service, and so need no profile.
 func (g *Generator) addTargets() {
 	s := g.service
 	g.hasTargets = true
 	if s.Surveys && s.cluster.hasDifferentRoles() {
 		s.table.price = s.leastTime
 	}
-	addPromises(s)
+	addGuaranteeTests(s)
 	if s.Gentle {
 		addSingleFaults(s)
 		return
@@ -56,7 +56,10 @@ func (g *Generator) addTargets() {
 	addCoverage(s)
 }
 
-// Next returns the cycles of another cluster, at most some number. It returns none while the survey runs.
+// Next returns up to most cycles for a new cluster, given the remaining time of the search. It returns none while the survey runs, or
+// if no target fits into that time. Pass the record of each cycle to Learn, or call its Cancel.
+//
+// Each cycle comes from nextCycle. The package comment explains the choice, with an example.
 func (g *Generator) Next(remaining time.Duration, most int) []Cycle {
 	switch {
 	case g.hasTargets:
@@ -67,13 +70,13 @@ func (g *Generator) Next(remaining time.Duration, most int) []Cycle {
 		return []Cycle{surveyCycle(g.service)}
 	}
 	remaining -= g.speed.setUp
-	if remaining <= 0 && !g.table.awaits(promised) { // the time would end before its first fault
+	if remaining <= 0 && !g.table.awaits(forVerdict) { // the time would end before its first fault
 		return nil
 	}
 	return g.fillCluster(nil, remaining, most)
 }
 
-// Continue returns the cycles that follow the survey on its cluster, at most some number. Call it after Learn.
+// Continue returns up to most cycles that follow the survey on its cluster. Call it after Learn has got the survey's record.
 func (g *Generator) Continue(survey Cycle, remaining time.Duration, most int) []Cycle {
 	if !g.hasTargets || most == 0 {
 		return nil
@@ -81,14 +84,16 @@ func (g *Generator) Continue(survey Cycle, remaining time.Duration, most int) []
 	return g.fillCluster([]Cycle{survey}, remaining, 1+most)[1:]
 }
 
-// fillCluster adds to the cycles of a cluster until they last for its planned life.
+// fillCluster appends cycles to those of a cluster until their planned time reaches the planned life of the cluster. That life varies
+// between clusters; see luby. It asks for at least one cycle, however short the life is.
 func (g *Generator) fillCluster(cycles []Cycle, remaining time.Duration, most int) []Cycle {
 	g.clusters++
 	usualLife := g.speed.clusterTime()
 	life := min(usualLife*time.Duration(luby(g.clusters)), remaining)
 	first := len(cycles)
 	var planned time.Duration
-	for len(cycles) == first || planned < life && len(cycles) < min(most, MaxCycles) {
+	hasRoom := func() bool { return planned < life && len(cycles) < min(most, MaxCycles) }
+	for len(cycles) == first || hasRoom() {
 		age := clusterAge{isLate: planned > usualLife, owesStart: planned < g.speed.payOffTime()}
 		c, ok := g.nextCycle(cycles, remaining-planned, age)
 		if !ok {
@@ -115,21 +120,30 @@ func luby(n int) int {
 
 // clusterAge says how much of its planned life a cluster has behind it.
 type clusterAge struct {
-	owesStart bool // it must go on, even with a less urgent target, because another start would cost too much
-	isLate    bool // it must not hold back a target with a priority
+	owesStart bool // it has not run long enough to be worth its start, so it goes on even with a less urgent target
+	isLate    bool // it has outlived the usual life, so a target with a priority gets a new cluster and need not wait
 }
 
-// nextCycle writes the cycle that follows others on their cluster.
+// nextCycle chooses a target, and writes the cycle that begins with it. The cycle follows the earlier ones on their cluster. It
+// returns false if the cluster should get no further cycle.
+//
+// If the best target cannot use this cluster, there are two cases. The cluster ends if that target has a priority, or if the cluster
+// began with a one-time target, provided that it has been worth its start. Otherwise the best target that can use the cluster takes
+// the turn.
 func (g *Generator) nextCycle(earlier []Cycle, remaining time.Duration, age clusterAge) (Cycle, bool) {
 	g.sweep.prioritize(remaining)
 	avoided := g.repeats.drawAvoided(g.random)
 	fits := func(t *target) bool { return g.timeFor(t) <= max(remaining, 0) }
-	isWanted := func(t *target) bool { return fits(t) && (t.urgency() > inDepth || !avoided.has(t.workload, t.kinds)) }
+	isAvoided := func(t *target) bool { return t.urgency() == inDepth && avoided.has(t.workload, t.kinds) }
+	isWanted := func(t *target) bool { return fits(t) && !isAvoided(t) }
 	first := g.table.next(isWanted)
 	if first == nil {
 		first = g.table.next(fits)
 	}
-	if first == nil || age.isLate && first.urgency() > inDepth {
+	if first == nil {
+		return Cycle{}, false
+	}
+	if age.isLate && first.urgency() > inDepth {
 		return Cycle{}, false
 	}
 	if len(earlier) > 0 && !canFollow(earlier, first, age) {
@@ -148,10 +162,11 @@ func (g *Generator) nextCycle(earlier []Cycle, remaining time.Duration, age clus
 	return writeChain(g.service, first, avoided, remaining), true
 }
 
-// canFollow reports whether a target can use the cluster of some cycles.
+// canFollow reports whether a target can run on the cluster of some earlier cycles.
 func canFollow(earlier []Cycle, t *target, age clusterAge) bool {
 	last := earlier[len(earlier)-1].moves[0].target
-	hasCheapHook := earlier[0].Observes == profile.StepsAndLinks || earlier[0].Observes == profile.Operations // it needs a start
+	// The hook that records steps cheaply can only be installed when the nodes start.
+	hasCheapHook := earlier[0].Observes == profile.StepsAndLinks || earlier[0].Observes == profile.Operations
 	switch {
 	case last.isSilent: // a cycle with the usual limits could be the first to use a dead connection
 		return false
@@ -162,7 +177,10 @@ func canFollow(earlier []Cycle, t *target, age clusterAge) bool {
 	case t.observes == profile.StepsAndLinks && !hasCheapHook:
 		return false
 	}
-	return t.nodes == last.nodes && (age.owesStart || (t.priority == promised) == (last.priority == promised))
+	// Tests of guarantees share a cluster with other targets only to save a costly start.
+	hasSamePurpose := (t.priority == forVerdict) == (last.priority == forVerdict)
+	mayShareCluster := hasSamePurpose || age.owesStart
+	return t.nodes == last.nodes && mayShareCluster
 }
 
 // HasUrgent reports whether a target with a priority awaits its first try.

@@ -8,7 +8,8 @@ import (
 	"chaosctl/internal/runner/schedule"
 )
 
-// addHeavyLoad adds the fills, which find the rare steps, and the absences after which a replica must catch up from far behind.
+// addHeavyLoad adds the targets with large bursts. A fill writes much data, and so reaches rare steps such as a compaction. An absence
+// keeps a replica away during the burst, so that it must catch up from far behind.
 func addHeavyLoad(s *service) {
 	restart := s.kindFor(fault.OnRestart)
 	observed := target{setup: setup{burst: s.tuning.HeavyBurst, observes: profile.StepsAndLinks}}
@@ -57,7 +58,7 @@ func addHeavyLoad(s *service) {
 }
 
 // addFillWithPowerCut adds a fill of large values, which reach the steps that depend on the size of the data. Even a service that
-// promises no sync must start again after the power cut.
+// does not guarantee a sync must start again after the power cut.
 func addFillWithPowerCut(s *service) {
 	cuts := slices.DeleteFunc(s.tacticsFor(fault.OnRole), func(t *tactic) bool {
 		cut := s.kindFor(fault.OnSync)

@@ -38,7 +38,7 @@ func Offers(k fault.Kind) []string {
 // first returns the first variant that the campaign supports. That is usually the one with the default parameters.
 func (k *kind) first() fault.Fault { return k.offers[0].Faults()[0] }
 
-// names returns the value of target.kinds.
+// names returns the name of the kind as a list, for target.kinds.
 func (k *kind) names() []string { return []string{k.Spec.Name} }
 
 func suits(k fault.Kind, target fault.TargetType) bool {

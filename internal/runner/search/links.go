@@ -44,10 +44,11 @@ func addLink(s *service, seen profile.Link) {
 	}
 }
 
-// linkDuration is long for the first errors of HTTP. They let some requests pass, and so can reach the later steps of an exchange.
-// It is also long after a miss, because the link may be quiet.
+// linkDuration returns how long a fault on a link lasts. The first try of an HTTP error is long: it lets some requests pass, and so
+// can reach the later steps of an exchange. A try after only misses is long too, because the link may be quiet.
 func linkDuration(m *move, t *tactic) time.Duration {
-	if t.target == fault.OnHTTPLink && m.target.tries == 0 || m.target.hasOnlyMissed() {
+	isFirstHTTPError := t.target == fault.OnHTTPLink && m.target.tries == 0
+	if isFirstHTTPError || m.target.hasOnlyMissed() {
 		return m.long()
 	}
 	return m.duration()
@@ -63,7 +64,8 @@ func linkTypes(protocol profile.Protocol) []fault.TargetType {
 	return []fault.TargetType{fault.OnLink, fault.OnTimeout}
 }
 
-// hitLink hits the connections of all callers, and in every other try those of one, unless that is likely to miss.
+// hitLink adds a fault on a link. Tries alternate between the connections of all callers and those of one. If the target has only
+// missed so far, it takes all callers. On a link within one role, the first try takes one node.
 func hitLink(m *move, link profile.Link, f fault.Fault) {
 	callers := m.cluster.selector(link.From)
 	servers := m.cluster.selector(link.To)
@@ -80,7 +82,8 @@ func hitLink(m *move, link profile.Link, f fault.Fault) {
 	}
 }
 
-// outlastTimeout first assumes that callers wait no longer than the recovery limit.
+// outlastTimeout adds a fault that lasts longer than the callers' timeout. The first try assumes that this is at most the recovery
+// limit. Later tries assume longestTimeout.
 func outlastTimeout(m *move, link profile.Link, f fault.Fault) {
 	timeout := m.recoveryLimit()
 	if m.target.tries > 0 {

@@ -19,7 +19,7 @@ const (
 	maxDelay = 10 * time.Minute
 )
 
-// move is one try of a target, while it is being written. Its first fault is that of the target.
+// move is one try of a target, while it is being written. The target's write function adds its faults with put.
 type move struct {
 	*chain
 	target  *target
@@ -28,14 +28,14 @@ type move struct {
 	earlier [][]entry     // the complete rounds
 	entries []entry       // of the current round
 
-	expected time.Duration // if its faults usually end before their time; else 0
+	expected time.Duration // how long it usually takes, if its faults end early, as at their first hit; else 0
 	guests   []booking     // of the targets that share its round, with their positions in it
 }
 
 // entry is a fault with its start.
 type entry struct {
 	fault.Fault
-	event schedule.Wait // that it waits for first; may be empty
+	event schedule.Wait // that it waits for before the delay at; may be empty
 	at    time.Duration
 }
 
@@ -72,7 +72,8 @@ func (m *move) short() time.Duration { return m.between(0.1, 0.5) }
 // long draws a duration in which another node takes over, and callers use up their retries.
 func (m *move) long() time.Duration { return m.between(1.5, 3) }
 
-// duration is long in one of three tries. Which one differs between targets, and shifts so that each variant gets it.
+// duration returns a long duration in one of three tries, and a short one otherwise. The long try differs between targets. It also
+// shifts after every three tries, so that a tactic with three variants does not always give it to the same one.
 func (m *move) duration() time.Duration {
 	const tries = 3
 	shift := int(tries*m.target.leaf().lot) + m.target.tries/tries
@@ -82,7 +83,8 @@ func (m *move) duration() time.Duration {
 	return m.short()
 }
 
-// maybeRestarted restarts most crashed nodes at once. The others return after the round, and are read before their peers repair them.
+// maybeRestarted makes a crash restart its node at once in two of three cases. Otherwise, and under a heavy load, the node stays down
+// until the round ends. It is then read before its peers can repair it.
 func (m *move) maybeRestarted(f fault.Fault) fault.Fault {
 	isHeavy := m.target.burst > 0 // a downtime would last for the rest of the burst
 	if isHeavy || m.random.IntN(3) == 0 {
@@ -91,8 +93,8 @@ func (m *move) maybeRestarted(f fault.Fault) fault.Fault {
 	return m.with(f, params{"down": briefDown})
 }
 
-// crash returns the harshest fault that ends a node, permits no loss, and does not keep causing the same failure. If there is none,
-// it returns a plain restart, because only a restart shows the contents of a disk.
+// crash returns a fault that ends a node. It prefers a power cut to a kill, and a kill to other faults, among those that canAdd
+// allows. If it allows none, crash still returns the plain restart, because only a restart shows what a disk holds.
 func (m *move) crash() (f fault.Fault, ok bool) {
 	for _, k := range slices.Concat(m.suiting(fault.OnSync), m.suiting(fault.OnRestart), m.suiting(fault.OnRole)) {
 		if restarts(k.Spec) && m.canAdd(k.first()) {
@@ -105,7 +107,7 @@ func (m *move) crash() (f fault.Fault, ok bool) {
 	return fault.Fault{}, false
 }
 
-// canAdd reports whether a fault may join that of the target.
+// canAdd reports whether a fault may be added to the move: it needs no cycle of its own, and this cycle does not avoid its kind.
 func (m *move) canAdd(f fault.Fault) bool {
 	return excuseOf(m.service, f) != ownExcuse && !m.avoided.has(m.target.workload, metrics.KindsIn(f.String()))
 }
@@ -125,7 +127,7 @@ func (m *move) restartsNode() bool {
 	return slices.ContainsFunc(slices.Concat(m.allRounds()...), func(e entry) bool { return restarts(e.Spec) })
 }
 
-// excuse returns the widest one of the faults.
+// excuse returns the widest excuse among the faults of the move.
 func (m *move) excuse() (widest excuse) {
 	for _, e := range slices.Concat(m.allRounds()...) {
 		widest = max(widest, excuseOf(m.service, e.Fault))
@@ -140,7 +142,9 @@ func formatRound(entries []entry) string {
 	var parts []string
 	for i, e := range entries {
 		text := e.Brief()
-		if e.at > 0 || i > 0 && e.event.Event == "" { // with a start, a fault waits for nodes that another one holds
+		// Even "after 0s" has an effect: a fault with a start waits for the nodes that another fault holds.
+		needsStart := i > 0 && e.event.Event == ""
+		if e.at > 0 || needsStart {
 			text = fmt.Sprintf("after %v %s", e.at, text)
 		}
 		if e.event.Event != "" {

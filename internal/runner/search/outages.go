@@ -38,7 +38,7 @@ type outages struct {
 	leading string             // the role that the word primary has selected
 }
 
-// add follows places.add, which collects the links.
+// add adds the outages of the dependencies that a record reveals. Call it after places.add, which collects the links.
 func (o *outages) add(r metrics.Record) {
 	if r.Profile == nil || o.Gentle || !o.TestsPromises {
 		return
@@ -52,7 +52,8 @@ func (o *outages) add(r metrics.Record) {
 		role := o.cluster.canonical(declared.Name)
 		isTrusted := o.cluster.isTrusted(role)
 		isStore := declared.HoldsData && !declared.Serves // it has callers, even if the lab shows no links
-		if slices.Contains(o.known, role) || !isTrusted && !isStore && len(o.callers(role)) == 0 {
+		isDependency := isTrusted || isStore || len(o.callers(role)) > 0
+		if slices.Contains(o.known, role) || !isDependency {
 			continue
 		}
 		o.known = append(o.known, role)
@@ -79,7 +80,7 @@ func (o *outages) callers(role string) (roles []string) {
 }
 
 func (o *outages) canSpareOneOf(role string) bool {
-	return owed.Survives(o.promisedCluster(), o.cluster.members(role)[:1])
+	return owed.Survives(o.guaranteedCluster(), o.cluster.members(role)[:1])
 }
 
 func (o *outages) duration() time.Duration {
@@ -89,7 +90,8 @@ func (o *outages) duration() time.Duration {
 // staller returns the kind with which a node stops responding, or nil.
 func (o *outages) staller() *kind { return cmp.Or(o.kindFor(fault.OnLease), o.separator()) }
 
-// addOutages also adds a longer downtime for later. The targets of addLeases are the longer hangs.
+// addOutages adds a hang and a downtime of a dependency as first tries, and a longer downtime for the tries in depth. addLeases adds
+// the longer hangs.
 func (o *outages) addOutages(role string) {
 	o.addHang(role, o.staller())
 	restart := o.kindFor(fault.OnRestart)
@@ -107,7 +109,8 @@ func (o *outages) addOutages(role string) {
 	o.addIdleOutage(role, restart)
 }
 
-// addIdleOutage begins after the burst. An idle worker waits in a blocking request, and reconnects through other code than a busy one.
+// addIdleOutage adds a downtime that begins after the burst, if a worker calls the dependency. An idle worker waits in a blocking
+// request, and reconnects through other code than a busy one.
 func (o *outages) addIdleOutage(role string, restart *kind) {
 	isWorker := func(caller string) bool { return !o.serves(caller) && !o.cluster.holdsData(caller) }
 	if o.IsRestless || !slices.ContainsFunc(o.callers(role), isWorker) {
@@ -130,19 +133,20 @@ func (o *outages) isBehindWorkers(role string) bool {
 	return len(callers) > 0 && !o.serves(role) && !slices.ContainsFunc(callers, o.serves)
 }
 
-// addHang follows the cycles for the guarantees, because it needs no restart.
+// addHang adds the target that lets a dependency stop responding. It needs no restart, so it runs right after the tests of the
+// guarantees.
 func (o *outages) addHang(role string, k *kind) {
 	if k == nil {
 		return
 	}
 	t := outageOf(profile.HangPrefix+role, k, o.cluster.members(role), o.duration())
-	t.priority = promised
+	t.priority = forVerdict
 	t.isOnce = true
 	o.hanging[o.table.add(t, observing)] = role
 }
 
-// addBacklog takes the record of a try. If the service has mostly accepted changes while a dependency hung, it buffers them. An optional
-// role is an exception, because the service just goes on without it.
+// addBacklog adds a backlog target if a try has shown that the service buffers changes: it acknowledged most of them while a
+// dependency hung. An optional role gets none, because the service just goes on without it.
 func (o *outages) addBacklog(tried *target, r metrics.Record) {
 	role, isHang := o.hanging[tried]
 	if !isHang || o.Roles.Of(o.cluster.members(role)[0]).Optional {
@@ -153,12 +157,12 @@ func (o *outages) addBacklog(tried *target, r metrics.Record) {
 	}
 }
 
-// addBacklogFor keeps a dependency down during a large burst, after which its callers have more work than fits into one batch. That
-// follows the hangs, unless it is a third party.
+// addBacklogFor adds the target that keeps a dependency down during a large burst. Its callers then have more work than fits into one
+// batch. It runs after the hangs. A third party is cut off instead, with a lower priority.
 func (o *outages) addBacklogFor(role string) {
 	members := o.cluster.members(role)
 	k := o.kindFor(fault.OnRestart)
-	urgency := promised
+	urgency := forVerdict
 	if o.Roles.Of(members[0]).External {
 		k = o.separator()
 		urgency = profiling
@@ -170,7 +174,8 @@ func (o *outages) addBacklogFor(role string) {
 	}
 }
 
-// addOnce skips a known target, and keeps the order of the others. A very short search needs its time for the everyday faults.
+// addOnce adds a target that gets only a first try, unless the table has its name already. Such targets run in the order in which they
+// were added. A very short search lowers their priority, because it needs its time for the everyday faults.
 func (o *outages) addOnce(t target, p priority) {
 	if o.table.byName[t.name] != nil {
 		return
@@ -184,7 +189,7 @@ func (o *outages) addOnce(t target, p priority) {
 	o.table.add(t, firstOutages)
 }
 
-// addFailover lets the primary of a dependency hang, beyond the recovery limit if the service promises to do without it. Then the
+// addFailover lets the primary of a dependency hang, beyond the recovery limit if the service guarantees to do without it. Then the
 // primary returns as if nothing had happened. Unless the system names its leader, that is the first node of a new cluster.
 func (o *outages) addFailover(role string) {
 	isStandby := func(caller string) bool { return o.cluster.isTrusted(caller) && o.cluster.holdsData(caller) }

@@ -10,7 +10,7 @@ import (
 	"chaosctl/internal/runner/schedule"
 )
 
-// addOverlaps gives each kind moves with drawn nodes and parameters, in which common faults join it.
+// addOverlaps adds a target for each kind. Its tries draw their nodes and parameters, and add common faults that overlap it.
 func addOverlaps(s *service) {
 	first := early
 	for _, k := range s.kinds {
@@ -36,7 +36,7 @@ func addOverlaps(s *service) {
 	}
 }
 
-// addSingleFaults adds the targets of an existing service.
+// addSingleFaults adds the targets for Settings.Gentle: one for each kind, with one fault in each cycle.
 func addSingleFaults(s *service) {
 	for _, k := range s.kinds {
 		s.table.add(target{kinds: k.names(), setup: setup{isAlone: true}, write: func(m *move) {
@@ -60,7 +60,8 @@ func overlap(m *move, k *kind) {
 func joinOthers(m *move, count int) {
 	common := slices.DeleteFunc(slices.Clone(m.kinds), func(k *kind) bool {
 		// Between roles, slow and broken connections cause the timeouts and retries that applications get wrong.
-		isUsual := isCommon(k) || m.cluster.hasDifferentRoles() && suits(k.Kind, fault.OnLink)
+		isBetweenRoles := m.cluster.hasDifferentRoles() && suits(k.Kind, fault.OnLink)
+		isUsual := isCommon(k) || isBetweenRoles
 		return !isUsual || k.offers[0].Nodes > m.size
 	})
 	for i := 0; i < count && len(common) > 0; i++ {
@@ -85,7 +86,7 @@ func addDrawn(m *move, k *kind) {
 	m.put(drawVariant(m, k, m.drawNodes(), m.between(0.2, 2.5)), 0)
 }
 
-// drawVariant returns a variant of a kind. It gets the nodes and the duration, unless it sets them.
+// drawVariant returns a random variant of a kind. It applies the given nodes and duration, unless the variant states its own.
 func drawVariant(m *move, k *kind, nodes string, duration time.Duration) fault.Fault {
 	offer := pick(m.random, k.offers...)
 	f := offer.Faults()[0]

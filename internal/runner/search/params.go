@@ -23,7 +23,7 @@ func (m *move) set(f fault.Fault, name string, value any) (fault.Fault, bool) {
 	return parsed, true
 }
 
-// with returns a fault with those of some values that it accepts.
+// with returns the fault with some parameters changed. It skips each value that the fault or the cluster does not accept.
 func (m *move) with(f fault.Fault, values params) fault.Fault {
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		f, _ = m.set(f, name, values[name])
@@ -48,7 +48,7 @@ func (m *move) lasting(f fault.Fault, duration time.Duration) fault.Fault {
 	return m.with(f, params{"for": duration})
 }
 
-// withVariants returns the text of a kind with some parameters and each of some further ones, or once if there are none.
+// withVariants returns the text of one fault for each variant, with the common parameters. Without variants, it returns one text.
 func withVariants(kind, common string, variants []string) []string {
 	if len(variants) == 0 {
 		return []string{faultexpr.Join(kind, common)}

@@ -9,7 +9,7 @@ import (
 	"chaosctl/internal/sys/filecall"
 )
 
-// places turns profiles into targets. Each step belongs to the simplest work that reaches it.
+// places turns profiles into targets. It remembers the places that it has seen, so that each adds its targets once.
 type places struct {
 	service   *service
 	usual     map[profile.Place]bool // that a light load reaches
@@ -25,7 +25,8 @@ func newPlaces(s *service) places {
 	}
 }
 
-// add takes a profile, which may be nil, and the load of its cycle if that was heavy.
+// add adds the targets for the new steps, links, requests and functions of a profile, which may be nil. The argument load is the setup
+// of the profile's cycle if its load was heavy, and zero otherwise.
 func (p places) add(seen *profile.Profile, load setup) {
 	s := p.service
 	if seen == nil || s.Gentle {
@@ -54,6 +55,8 @@ func (p places) add(seen *profile.Profile, load setup) {
 	}
 }
 
+// addStep adds the targets of a new step. A usual step gets them with a light load. A rare step gets them with a heavy load, which is
+// needed to reach it again.
 func (p places) addStep(step profile.Step, load setup) {
 	burst := load.burst
 	s := p.service
@@ -70,7 +73,8 @@ func (p places) addStep(step profile.Step, load setup) {
 	case profile.Load:
 		isRare = !isKnown && !isFrequent(step)
 	case profile.CatchUp: // a light load may have reached the step of a snapshot by chance
-		isRare = burst > 0 && !isUsualWork && (!isKnown || p.rare[underLoad])
+		isNewOrRare := !isKnown || p.rare[underLoad]
+		isRare = burst > 0 && !isUsualWork && isNewOrRare
 	}
 	// Under a heavy load, some message always leaves while a file is being written.
 	isCoincidence := isRare && step.Call == filecall.Send && burst > 0

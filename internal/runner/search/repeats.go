@@ -7,7 +7,8 @@ import (
 	"chaosctl/metrics"
 )
 
-// maxAvoidance leaves some cycles to a kind that always leads to the same failure, because another bug may need it too.
+// maxAvoidance is the highest probability of avoiding a kind. A kind that always repeats a failure still gets some cycles, because
+// another bug may need it too.
 const maxAvoidance = 0.9
 
 // suspect is a kind of fault under a workload, as in setup.
@@ -24,7 +25,7 @@ func newRepeatCounts() repeatCounts {
 	return repeatCounts{cycles: map[suspect]int{}, repeats: map[suspect]int{}}
 }
 
-// add reports whether a cycle has failed, and has shown nothing new.
+// add counts the kinds of a cycle. It reports whether the cycle has failed with only known failures or those of earlier cycles.
 func (c *repeatCounts) add(workload string, r metrics.Record) (isRepeat bool) {
 	isRepeat = r.Verdict == metrics.Fail
 	for _, s := range r.Failures() {

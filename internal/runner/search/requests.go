@@ -33,7 +33,7 @@ type requestSet struct {
 	hasFirst map[string]bool // see isFirst
 }
 
-// add takes the changes first.
+// add adds the targets of each new request. It takes the requests by class, changes first, because only the first ones become urgent.
 func (set *requestSet) add(seen []profile.Request) {
 	s := set.service
 	byClass := func(a, b profile.Request) int { return classOf(a) - classOf(b) }
@@ -45,7 +45,8 @@ func (set *requestSet) add(seen []profile.Request) {
 		set.isKnown[r.String()] = true
 		p := requestPlace{Request: r, rank: classOf(r)}
 		p.isFirst = set.isFirst(r) && classOf(r) != rarities
-		p.isUrgent = p.isFirst || classOf(r) == changes && set.urgent < s.tuning.UrgentRequests
+		isUrgentChange := classOf(r) == changes && set.urgent < s.tuning.UrgentRequests
+		p.isUrgent = p.isFirst || isUrgentChange
 		if p.isUrgent {
 			set.urgent++
 		}
@@ -57,15 +58,15 @@ func (set *requestSet) add(seen []profile.Request) {
 	}
 }
 
-// canonicalRequest names the roles of a request as the table does. Those of trusted roles are no targets, and neither are those between
-// replicas, which the faults on their links cover.
+// canonicalRequest returns a request with the names of roles that the table uses, and reports whether it gets targets. The requests of
+// trusted roles get none. Neither do those between replicas, which the faults on their links cover.
 func (s *service) canonicalRequest(r profile.Request) (_ profile.Request, isTarget bool) {
 	r.From = s.cluster.canonical(r.From)
 	r.To = s.cluster.canonical(r.To)
 	return r, r.From != r.To && !s.cluster.isTrusted(r.From)
 }
 
-// isFirst reports whether a request is the most frequent one of its class on its link.
+// isFirst reports whether it is called for the first time with this link and class. A profile lists the most frequent request first.
 func (set *requestSet) isFirst(r profile.Request) bool {
 	key := fmt.Sprint(r.Link(), classOf(r))
 	had := set.hasFirst[key]
@@ -81,7 +82,7 @@ const (
 	rarities // of timers, errors and starts, for which a fault may wait in vain
 )
 
-// leastUsualCount is more than the nodes of a role send at their starts.
+// leastUsualCount is the count below which a request is rare. It is more than the nodes of a role send while they start.
 const leastUsualCount = 4
 
 func classOf(r profile.Request) int {
@@ -99,9 +100,9 @@ func classOf(r profile.Request) int {
 // requestPlace is a request with its standing among the others.
 type requestPlace struct {
 	profile.Request
-	rank     int
-	isFirst  bool
-	isUrgent bool
+	rank     int  // its class; see classOf
+	isFirst  bool // it is the first of its class on its link, and not rare
+	isUrgent bool // its targets get a higher priority
 }
 
 // target returns the target of a tactic, without a priority. Handshakes have chains of their own, because they need new connections.
@@ -118,14 +119,14 @@ func (p requestPlace) target(s *service, t *tactic, suffix string, write func(*m
 	return one
 }
 
-// tactics leaves out the faults on a response that the request does not have.
+// tactics returns the tactics for some types of target. For a one-way request, it leaves out those that act on the response.
 func (p requestPlace) tactics(s *service, types ...fault.TargetType) []*tactic {
 	return slices.DeleteFunc(slices.Clone(s.tacticsFor(types...)), func(t *tactic) bool {
 		return p.IsOneWay && slices.ContainsFunc(t.variants[0].Spec.Params, func(param fault.Param) bool { return param.Name == "response" })
 	})
 }
 
-// quickTypes select the outcomes that cost one connection each.
+// quickTypes returns the types of target whose outcomes the caller learns at once, and which cost one connection each.
 func (p requestPlace) quickTypes() []fault.TargetType {
 	if p.Protocol == profile.HTTP {
 		return []fault.TargetType{fault.OnRequest, fault.OnHTTPRequest}
@@ -133,7 +134,8 @@ func (p requestPlace) quickTypes() []fault.TargetType {
 	return []fault.TargetType{fault.OnRequest}
 }
 
-// addQuick adds those outcomes under load: once, and then often enough to empty a pool.
+// addQuick adds two targets under load for each quick outcome. One hits the request a few times, the other often enough to empty a
+// pool of connections.
 func (p requestPlace) addQuick(s *service) {
 	for _, t := range p.tactics(s, p.quickTypes()...) {
 		once := p.target(s, t, "", func(m *move, f fault.Fault) {
@@ -201,8 +203,8 @@ func delayOf(f fault.Fault) time.Duration {
 	return delay
 }
 
-// priorityOfSlow begins the first waits of each link beside the everyday faults. Silence comes even before them, because a missing
-// timeout takes over a minute to prove.
+// priorityOfSlow returns the priority of a slow or silent outcome. If more clusters can run meanwhile, the first change of each link
+// is as urgent as the everyday faults. Its silence comes even earlier, because a missing timeout takes over a minute to prove.
 func (p requestPlace) priorityOfSlow(s *service, isSilent bool) priority {
 	switch {
 	case !p.isUrgent:
@@ -217,12 +219,14 @@ func (p requestPlace) priorityOfSlow(s *service, isSilent bool) priority {
 	return early
 }
 
-// poolSlots doubles with each hit, for larger pools.
+// poolSlots returns how many requests a fault must hit to empty the pools of all callers. The number doubles with each of the first
+// three hits, in case the pools are larger.
 func (p requestPlace) poolSlots(m *move) int {
 	return len(m.cluster.members(p.From)) * m.tuning.PoolSize << min(m.target.hits, 3)
 }
 
-// params aim a fault. Later tries skip some requests, since one name may stand for several steps, and a retry may succeed in between.
+// params returns the parameters that aim a fault at the request. After an odd number of hits, the fault skips the first few matching
+// requests. One name may stand for several steps of an operation, and a retry may succeed in between.
 func (p requestPlace) params(m *move) params {
 	nth := 1
 	if m.target.hits%2 == 1 && !p.IsHandshake {
@@ -231,7 +235,8 @@ func (p requestPlace) params(m *move) params {
 	return params{"request": p.Name, "peers": m.cluster.selector(p.To), "nth": nth, "wait": waitFor(m.target)}
 }
 
-// waitFor doubles with each miss, for the requests of timers.
+// waitFor returns how long a fault waits for its request. The time doubles with each of the first three misses, because a timer may
+// send the request.
 func waitFor(t *target) time.Duration { return requestWait << min(t.tries-t.pending-t.hits, 3) }
 
 // hitQuickly is hit for an outcome that the caller learns at once. The round is over soon, unless its request is rare.

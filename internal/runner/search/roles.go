@@ -12,7 +12,8 @@ func addRoles(s *service) {
 		isTrusted := s.cluster.isTrusted(role)
 		hasEveryday := map[string]bool{}
 		for _, t := range s.tacticsFor(fault.OnRole, fault.OnDisk) {
-			if (t.target == fault.OnDisk || needsData(t.variants[0])) && !s.cluster.holdsData(role) {
+			actsOnData := t.target == fault.OnDisk || needsData(t.variants[0])
+			if actsOnData && !s.cluster.holdsData(role) {
 				continue
 			}
 			if isTrusted && t.target == fault.OnDisk && hasEveryday[t.kind] { // to its callers, all errors of a kind look alike
@@ -87,10 +88,13 @@ func hitRole(m *move, role string, f fault.Fault) {
 	}
 	_, losesDisks := f.Injector.(fault.DiskLoser)
 	isWholeCluster := len(m.cluster.members(role)) == m.size
-	canHitAll := !losesDisks && (!isWholeCluster || !f.Spec.ActsOnLinks())
-	isTurnOfAll := m.target.tries == 1 || m.target.tries > 1 && m.random.IntN(3) == 0
-	hitsAll := f.Aim(m.size, 0).Count > 1 || canHitAll && isTurnOfAll
-	if hitsAll {
+	wouldHitAllLinks := isWholeCluster && f.Spec.ActsOnLinks()
+	canHitAll := !losesDisks && !wouldHitAllLinks
+	isDrawnForAll := m.target.tries > 1 && m.random.IntN(3) == 0
+	isTurnOfAll := m.target.tries == 1 || isDrawnForAll
+	choosesAll := canHitAll && isTurnOfAll
+	asksForSeveral := f.Aim(m.size, 0).Count > 1
+	if asksForSeveral || choosesAll {
 		m.putOnEach(f, m.cluster.members(role))
 	} else {
 		m.put(m.aimed(f, m.oneOf(role)), 0)

@@ -1,6 +1,3 @@
-// Package search writes the schedules of a campaign that names no fault. It keeps one table of targets, shares the time among
-// its branches, and tries the targets in chains. Profiles of the service add targets, as in ALICE (Pillai et al., 2014) and Filibuster
-// (Meiklejohn et al., 2021).
 package search
 
 import (
@@ -21,13 +18,14 @@ type Settings struct {
 	Gentle    bool     `json:"gentle,omitempty"`    // each cycle has one fault, on one node
 	Replayed  []string `json:"replayed,omitempty"`  // the schedules of one cluster, in place of new ones
 
-	// Surveys makes the search open with a cycle that measures the service. The other three say which settings may follow from that.
+	// Surveys makes the search open with a cycle that measures the service. The next three fields say whether that measurement may
+	// change the number of clients, the recovery limit, and the number of operations in a cycle.
 	Surveys     bool `json:"surveys,omitempty"`
 	FitsClients bool `json:"fits_clients,omitempty"`
 	FitsLimits  bool `json:"fits_limits,omitempty"`
 	KeepsWrites bool `json:"keeps_writes,omitempty"` // the user has chosen the operations of a cycle
 
-	// TestsPromises is false for the campaigns of earlier releases, which resume without cycles for their promises.
+	// TestsPromises is false for the campaigns of earlier releases, which resume without cycles that test their guarantees.
 	TestsPromises bool `json:"tests_promises,omitempty"`
 
 	OtherWorkloads []string `json:"other_workloads,omitempty"` // those of the system, which get cycles of their own
@@ -39,7 +37,7 @@ type Settings struct {
 	CrashPoints []string `json:"crash_points,omitempty"` // the faults for cycles with crash points; none if they do not suit
 
 	Without []string `json:"without,omitempty"` // the kinds that the user has left out
-	Waived  []string `json:"waived,omitempty"`  // the promises that the search need not test without them
+	Waived  []string `json:"waived,omitempty"`  // the guarantees that the search need not test without those kinds
 	Trusted []string `json:"trusted,omitempty"` // the names of the trusted roles, for the result
 }
 
@@ -50,12 +48,12 @@ const (
 	MaxCycles = 24
 )
 
-// Config is the campaign of a generator.
+// Config describes the campaign for which a Generator writes cycles.
 type Config struct {
 	Settings
 	Seed   uint64
 	For    time.Duration
-	Cycles int // the most; 0 for no limit
+	Cycles int // the highest number of cycles; 0 for no limit
 
 	Nodes, Quorum int
 	Writes        int // per cycle, unless Heavy
@@ -71,7 +69,7 @@ type Config struct {
 	Offers []schedule.Schedule // those of Offers that the campaign supports; at least one
 }
 
-// The activities are the first level of the table. Each further workload is one too.
+// The names of the activities, which are the first level of the table. Each of Settings.OtherWorkloads is an activity too.
 const (
 	observing        = "promises and profiles"
 	findingFunctions = "coverage"

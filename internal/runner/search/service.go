@@ -69,7 +69,8 @@ func (s *service) tacticsFor(types ...fault.TargetType) []*tactic {
 	return slices.DeleteFunc(slices.Clone(s.tactics), func(t *tactic) bool { return !slices.Contains(types, t.target) })
 }
 
-// priorityOfWaits is that of targets that mostly wait. With a fixed number of clusters, they would delay all other faults.
+// priorityOfWaits returns the priority of targets that mostly wait. They have one only if further clusters can run meanwhile.
+// Otherwise they would delay all other faults.
 func (s *service) priorityOfWaits() priority {
 	if s.Elastic {
 		return early
@@ -77,7 +78,8 @@ func (s *service) priorityOfWaits() priority {
 	return inDepth
 }
 
-// priorityOfRequests is that of the first shared rounds at requests. They take the place of a sweep that the load does not allow.
+// priorityOfRequests returns the priority of the first shared rounds at requests. If no operation can run alone, there is no sweep,
+// and these rounds get its priority.
 func (s *service) priorityOfRequests() priority {
 	if s.Surveys && s.IsRestless {
 		return swept
@@ -85,7 +87,8 @@ func (s *service) priorityOfRequests() priority {
 	return everyday
 }
 
-// priorityOfStorage is that of targets that look deep into the files of a node. A cluster first needs the time for its replication.
+// priorityOfStorage returns the priority of targets that test the storage of a node in detail. They have one only on a single node. A
+// cluster first needs its time for the faults that test replication.
 func (s *service) priorityOfStorage() priority {
 	if s.Nodes == 1 {
 		return early
@@ -93,7 +96,8 @@ func (s *service) priorityOfStorage() priority {
 	return inDepth
 }
 
-// leastTime is table.price. A wait costs less while other clusters can use the processors.
+// leastTime returns the least time that a try of a target costs; see table.price. A wait costs less if other clusters can use the
+// processors meanwhile.
 func (s *service) leastTime(t *target) time.Duration {
 	least := t.needs
 	if s.Elastic {
@@ -109,7 +113,7 @@ func (s *service) leastTime(t *target) time.Duration {
 	return least + s.speed.burstTime(t.burst)
 }
 
-// generalWorkload returns "" for that of the campaign.
+// generalWorkload returns the most general workload, or "" for that of the campaign.
 func (s *service) generalWorkload() string { return cmp.Or(s.Workloads...) }
 
 // limitBurst returns the largest burst up to some size that the service may get.
@@ -120,7 +124,7 @@ func (s *service) limitBurst(size int) int {
 	return s.fitBurst(size)
 }
 
-// fitBurst is limitBurst for a single burst that is worth a slow final read.
+// fitBurst is like limitBurst, but lacks its limit for applications. It suits a single burst that is worth a slow final read.
 func (s *service) fitBurst(size int) int {
 	size = min(size, cmp.Or(s.fit.burst, size))
 	if s.speed.change > changeTime {
@@ -135,14 +139,14 @@ func (s *service) fitBurst(size int) int {
 // longestTimeout is a little more than the minute that many clients wait.
 const longestTimeout = 64 * time.Second
 
-// recoveryLimit is also the longest lease that a correct service can have.
+// recoveryLimit returns the time within which the service must recover. No correct service can have a longer lease.
 func (s *service) recoveryLimit() time.Duration { return cmp.Or(s.MaxRecovery, 10*time.Second) }
 
 // holdTime is the duration of a fault that shows whether the service recovers without its node.
 func (s *service) holdTime() time.Duration { return s.MaxRecovery*3/2 + time.Second }
 
-// promisedCluster returns the facts that decide which nodes the service can spare.
-func (s *service) promisedCluster() *history.History {
+// guaranteedCluster returns the facts that decide which nodes the service can spare.
+func (s *service) guaranteedCluster() *history.History {
 	return &history.History{Expectations: history.Expectations{Nodes: s.Nodes, Quorum: s.Quorum, Guarantees: s.Guarantees}, Roles: s.Roles}
 }
 

@@ -9,10 +9,11 @@ type sharedRound struct {
 	capacity int // in targets; 0 if the target needs a round of its own
 }
 
-// guestShare divides the time of a move that joins the round of another.
+// guestShare divides the cost of a guest, which is a move that joins the round of another.
 const guestShare = 16
 
-// fillRound adds the tries of other targets to a booked move. It takes none that has had more tries or hits than that of the move.
+// fillRound lets other targets share the round of a booked move, up to the round's capacity. It takes only targets that have had fewer
+// tries and fewer hits than the move's own, counting pending tries as hits. First tries come first.
 func (c *chain) fillRound(m *move) {
 	host := m.target
 	members := []*target{host}

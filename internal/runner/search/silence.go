@@ -9,7 +9,7 @@ import (
 // need their connections to each other only for that, so a dead one goes unnoticed until then.
 func addFailoverAfter(s *service, plain target, t *tactic, role string) {
 	restart := s.kindFor(fault.OnRestart)
-	if restart == nil || !s.cluster.isReplicated(role) || !owed.Survives(s.promisedCluster(), s.cluster.members(role)[:1]) {
+	if restart == nil || !s.cluster.isReplicated(role) || !owed.Survives(s.guaranteedCluster(), s.cluster.members(role)[:1]) {
 		return
 	}
 	if excuseOf(s, t.variants[0]) == ownExcuse || excuseOf(s, restart.first()) == ownExcuse {

@@ -94,12 +94,14 @@ func hitStep(m *move, step profile.Step, f fault.Fault) {
 		node = m.oneOf(step.Role)
 	}
 	f = m.maybeRestarted(f)
+	isCatchUpWithoutPeers := step.Phase == profile.CatchUp && !isReplica
+	followsOwnRestart := step.Phase == profile.Start || isCatchUpWithoutPeers
 	switch {
 	case step.Phase == profile.Failover:
 		hitFailover(m, step.Role, f)
 	case step.Call == filecall.Send && step.Phase == profile.Load && canShiftQuorum(m.service, step.Role) && m.target.tries%2 == 0:
 		shiftQuorum(m, step.Role, f)
-	case isRare && (step.Phase == profile.Start || step.Phase == profile.CatchUp && !isReplica):
+	case isRare && followsOwnRestart:
 		m.putOn(schedule.OnIdle, m.aimed(f, node), 0)
 	case isError:
 		m.putOnEach(f, failing)

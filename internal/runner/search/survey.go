@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// A default recovery limit rises to so many starts of the cluster, runs of its slowest operation and waits for its workers,
-	// at most to maxFittedLimit.
+	// The survey raises a default recovery limit to the sum of two starts of the cluster, five runs of its slowest operation and
+	// three waits for its workers. maxFittedLimit caps the result.
 	startsPerLimit     = 2
 	operationsPerLimit = 5
 	lagsPerLimit       = 3 // a worker may lose one poll to the fault, and another one to its dead connection
@@ -36,7 +36,7 @@ func (s Settings) MostClients(concurrency int) int {
 
 // surveyCycle returns the cycle without faults that opens the search.
 func surveyCycle(s *service) Cycle {
-	t := target{setup: setup{observes: profile.Operations, isAlone: true, isSolo: true}, priority: promised, isOnce: true}
+	t := target{setup: setup{observes: profile.Operations, isAlone: true, isSolo: true}, priority: forVerdict, isOnce: true}
 	t.write = func(m *move) {
 		if s.IsRestless { // only its ordinary load can show the requests
 			m.options.Load = measuringLoad
@@ -89,7 +89,8 @@ func (s *service) applySurvey(survey *profile.Survey) {
 	}
 }
 
-// fitToWorkers takes their time for each change. If the user has set the limits, a whole backlog must fit into those.
+// fitToWorkers limits the bursts, given the time that the workers need for each change. If the user has set the limits, the workers
+// must be able to finish a whole burst within those.
 func (s *service) fitToWorkers(perChange time.Duration) {
 	longest := longestBurst
 	if s.FitsLimits {
@@ -109,7 +110,8 @@ func (f fit) apply(o *schedule.Options, concurrency int) {
 	}
 }
 
-// mostRounds bounds a chain whose backlog gets no time of its own, because the user has set the limits.
+// mostRounds returns the most rounds that a chain with some burst may have. There is a bound only if the user has set the limits: the
+// workers must then finish the changes of all rounds within those.
 func (s *service) mostRounds(burst int) int {
 	const changesPerClient = 4 // around the faults of a round
 	if s.FitsLimits || s.fit.burst == 0 {

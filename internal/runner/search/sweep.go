@@ -9,10 +9,12 @@ import (
 )
 
 const (
-	// The sweep comes before all else for one in so many parts of a search, at most for maxHeadStart.
+	// During its head start, the sweep comes before all other targets. That lasts for the time of the search divided by
+	// headStartShare, and at most for maxHeadStart.
 	headStartShare = 2
 	maxHeadStart   = time.Minute
-	// A chain of the sweep may take so many times as long as planned. Callers that back off for seconds would hold up the cycles behind it.
+	// A chain of the sweep may take maxOverrun times as long as planned. Without a limit, callers that back off for seconds would
+	// hold up the cycles behind it.
 	maxOverrun = 2
 	// maxSweepRounds bounds a chain of the sweep.
 	maxSweepRounds = 64
@@ -27,11 +29,12 @@ const (
 type sweep struct {
 	*service
 	targets []*target // in their order
-	changes int       // the number of those in the two stages of changes
+	changes int       // how many of the first targets belong to the stages mainChanges and minorChanges
 	cycles  int       // that it has begun
 }
 
-// add takes the record of the survey, and writes into it how long a search needs for the requests.
+// add adds the targets of the sweep, given the record of the survey. It also writes an estimate into that record: the time for the
+// survey and for one outcome at each change.
 func (w *sweep) add(r metrics.Record) {
 	if !slices.ContainsFunc(r.Profile.Requests, w.canHit) {
 		return
@@ -92,19 +95,20 @@ func (w *sweep) list(seen *profile.Profile) (tries []sweepTry) {
 	return tries
 }
 
-// prioritize ends the head start of a large sweep, whose rest then shares the time with the other activities. It gets the time that
-// remains when the next cycle begins.
+// prioritize sets the priorities of the sweep's targets before a cycle is chosen. The argument is the time that remains when that
+// cycle begins. After its head start, the rest of a large sweep shares the time with the other activities.
 //
-// The head start counts the time of all clusters, so that several of them also get other faults early. The changes keep their
-// priority until that much time has passed on the clock: a failure may have given them back to the sweep, while other clusters were
-// busy with reads.
+// The head start ends when the sweep has used that much time on all clusters together, so several clusters reach other faults early.
+// The targets at changes keep their priority until that much time has also passed on the clock. A chain that fails returns its
+// remaining targets to the table, and other clusters may have spent the head start on reads meanwhile.
 func (w *sweep) prioritize(remaining time.Duration) {
 	headStart := min(w.For/headStartShare, maxHeadStart)
 	hasCycles := w.Cycles == 0 || w.cycles < max(1, w.Cycles/(2*headStartShare))
 	isEarly := w.For-remaining < headStart || w.cycles == 0
 	isAbsent := w.absentRequests()
 	for i, t := range w.targets {
-		hasTime := isEarly && i < w.changes || t.activity().spent < headStart
+		isEarlyChange := isEarly && i < w.changes
+		hasTime := isEarlyChange || t.activity().spent < headStart
 		switch {
 		case isAbsent[t.aim] && t.tries == 0:
 			t.priority = inDepth
@@ -122,7 +126,8 @@ func (w *sweep) prioritize(remaining time.Duration) {
 	}
 }
 
-// absentRequests returns those for which tries have only waited in vain. Their other outcomes wait until a second try has hit.
+// absentRequests returns the requests at which a try has missed, and none has hit. Their untried outcomes lose their priority until a
+// further try hits.
 func (w *sweep) absentRequests() map[sweepAim]bool {
 	isAbsent := map[sweepAim]bool{}
 	for _, t := range w.targets {

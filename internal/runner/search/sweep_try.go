@@ -57,8 +57,8 @@ type cheapOutcome struct {
 	isMinor bool   // callers mostly treat it like an earlier one
 }
 
-// occurrences returns the operations that cause a request, once for each time. The handshake of a pool has none. Its faults
-// must wait for a reconnect, and so share their rounds.
+// occurrences returns one try, still without an outcome, for each time that an operation causes a request. A request that no operation
+// causes, such as the handshake of a pool, gets none and is left to the shared rounds.
 func occurrences(r profile.Request, survey *profile.Survey) (all []sweepTry) {
 	isIt := func(c profile.CausedRequest) bool { return c.Is(r) }
 	if classOf(r) == changes && slices.ContainsFunc(survey.Deferred, isIt) {
@@ -77,7 +77,8 @@ func occurrences(r profile.Request, survey *profile.Survey) (all []sweepTry) {
 	return all
 }
 
-// cheapOutcomes has the first error of the server early, because it reaches other code than any lost connection.
+// cheapOutcomes returns the outcomes that the sweep gives a request, in their order. The first error of the server comes second,
+// because it reaches other code than any lost connection.
 func (p requestPlace) cheapOutcomes(s *service) (all []cheapOutcome) {
 	for _, t := range p.tactics(s, p.quickTypes()...) {
 		all = append(all, cheapOutcome{tactic: t})

@@ -10,16 +10,16 @@ import (
 	"chaosctl/internal/metrics/profile"
 )
 
-// priority orders the first tries. A target has it until a fault has had an effect there.
+// priority orders the first tries of targets; the highest comes first. target.urgency says when a target loses its priority.
 type priority int
 
 const (
-	inDepth   priority = iota
-	early              // one of the first tries of another activity
-	everyday           // on a role or a link
-	profiling          // it finds further targets, or is a long wait that must end early
-	promised           // the verdict needs it
-	swept              // see sweep
+	inDepth    priority = iota // no priority: the target competes only by the time that its branch has had
+	early                      // a first try that can wait for the everyday faults
+	everyday                   // a common fault on a role, a link or a request
+	profiling                  // the try finds further targets, or takes so long that it must begin early
+	forVerdict                 // the verdict needs the try, as for the test of a guarantee
+	swept                      // the try belongs to the head start of the sweep
 )
 
 // maxMisses is the number of tries without an effect after which a target loses its priority.
@@ -31,7 +31,7 @@ type setup struct {
 	nodes    int    // 0 for the size of the campaign
 	burst    int    // 0 for a drawn one
 	isSilent bool   // only a timeout ends its faults
-	class    int    // of its requests; rare ones would slow a chain down, and keep its reproducer from having its full effect
+	class    int    // keeps handshakes and rare requests in chains of their own, since they would slow down the others; see classOf
 
 	observes       profile.Subject
 	isAlone        bool // the cycle has one move
@@ -46,26 +46,26 @@ type target struct {
 	kinds []string // of its fault, as in metrics.KindsIn
 	aim   sweepAim // zero unless one operation runs alone
 	setup
-	write     func(*move)
+	write     func(*move) // adds the faults of one try to a move
 	round     sharedRound
 	priority  priority
-	isOnce    bool          // it is not tried in depth
+	isOnce    bool          // it gets only its first tries, and none in depth
 	needsPass bool          // a cycle that fails counts as a miss
-	isDrawn   bool          // its tries differ too much to repeat each other
-	rank      int           // among its neighbours; the lowest comes first
-	needs     time.Duration // of the remaining time
+	isDrawn   bool          // each try draws new parameters, so a later try costs no more than the first
+	rank      int           // breaks a tie with the other targets of its branch; the lowest comes first
+	needs     time.Duration // the least remaining time of the search with which a try may begin
 
 	path    []*branch // from its activity to its own leaf
 	tries   int       // including the pending ones
-	pending int
-	hits    int
+	pending int       // tries that are booked, and have no record yet
+	hits    int       // tries whose fault had an effect
 }
 
 func (t *target) activity() *branch { return t.path[0] }
 
 func (t *target) leaf() *branch { return t.path[len(t.path)-1] }
 
-// names returns those under which results count a try.
+// names returns the names under which the results of a campaign count a try of the target.
 func (t *target) names() (all []string) {
 	if t.name != "" {
 		all = append(all, t.name)
@@ -76,6 +76,7 @@ func (t *target) names() (all []string) {
 	return all
 }
 
+// urgency returns the priority that the target has now. It has none while a try is pending, after a hit, or after too many misses.
 func (t *target) urgency() priority {
 	limit := maxMisses
 	if t.needsPass {
@@ -104,19 +105,22 @@ type branch struct {
 	target   *target // of a leaf
 	spent    time.Duration
 	saving   float64 // the part of its estimate that the last cycle did not need, as when callers give up early
-	lot      float64 // orders children with equal times
+	lot      float64 // breaks a tie with its siblings; the lowest comes first
 
-	share float64 // 0 stands for 1
+	share float64 // its weight among its siblings; 0 stands for 1
 }
 
-// progress is equal among neighbours that have had their shares. It counts a next second, so that a large share also has the first turn.
+// progress returns the time that a branch has had, divided by its share. The sibling with the least progress has the next turn.
+//
+// It counts one extra second. Otherwise all branches would start at 0, and the one with the largest share might not be first.
 func (b *branch) progress() float64 { return b.progressAfter(0) }
 
+// progressAfter returns the progress that the branch would have after a further cost.
 func (b *branch) progressAfter(cost time.Duration) float64 {
 	return float64(b.spent+cost+time.Second) / cmp.Or(b.share, 1)
 }
 
-// choose returns the accepted target that is furthest behind, or nil.
+// choose returns an accepted target below the branch, or nil. At each level, it enters the child with the least progress that has one.
 func (b *branch) choose(accepts func(*target) bool) *target {
 	if b.target != nil && accepts(b.target) {
 		return b.target
@@ -137,11 +141,11 @@ type table struct {
 	random     *rand.Rand
 	shares     map[string]float64 // by activity
 	root       branch
-	promises   []*target // in the order in which they are tried
+	guarantees []*target // the targets with the priority forVerdict, in the order in which they are tried
 	byName     map[string]*target
-	unreported []string
+	unreported []string // the names that Generator.TakeNewTargets has not returned yet
 
-	// price returns the time that a try costs at least. It is nil unless the service is a measured application.
+	// price returns the least time that a try costs. It is nil unless the search has a survey and the service has different roles.
 	price func(*target) time.Duration
 }
 
@@ -161,8 +165,8 @@ func (tb *table) add(t target, branches ...string) *target {
 	leaf := &branch{target: &t, lot: float64(t.rank) + tb.random.Float64()}
 	parent.children = append(parent.children, leaf)
 	t.path = append(t.path, leaf)
-	if t.priority == promised {
-		tb.promises = append(tb.promises, &t)
+	if t.priority == forVerdict {
+		tb.guarantees = append(tb.guarantees, &t)
 	}
 	for _, name := range t.names() {
 		if tb.byName[name] == nil {
@@ -178,13 +182,19 @@ func (tb *table) awaits(least priority) bool {
 	return tb.root.choose(func(t *target) bool { return t.urgency() >= least && t.needs == 0 }) != nil
 }
 
-// next returns the accepted target with the highest priority, or nil.
+// next returns the accepted target that should begin the next cycle, or nil. It takes the first of these groups that has one:
+//
+//  1. The sweep, during its head start.
+//  2. The targets that the verdict needs, in a fixed order.
+//  3. The silent faults with the priority profiling.
+//  4. The other first tries, by priority. With a price, they form one group.
+//  5. All targets that may be tried in depth.
 func (tb *table) next(accepts func(*target) bool) *target {
 	if t := tb.root.choose(func(t *target) bool { return t.urgency() == swept && accepts(t) }); t != nil {
 		return t
 	}
-	for _, t := range tb.promises {
-		if t.urgency() == promised && accepts(t) {
+	for _, t := range tb.guarantees {
+		if t.urgency() == forVerdict && accepts(t) {
 			return t
 		}
 	}
@@ -193,7 +203,7 @@ func (tb *table) next(accepts func(*target) bool) *target {
 		return t
 	}
 	levels := []priority{profiling, everyday, early}
-	if tb.price != nil { // the cost orders all first tries
+	if tb.price != nil { // choose prefers the cheap first tries, whatever their priority
 		levels = []priority{early}
 	}
 	for _, least := range levels {
@@ -204,12 +214,14 @@ func (tb *table) next(accepts func(*target) bool) *target {
 	return tb.choose(func(t *target) bool { return !t.isOnce && accepts(t) })
 }
 
-// costsMore reports whether a target must wait for a turn of its own, and not join the chain of a cheaper one.
+// costsMore reports whether a try of t costs over a second more than a try of other. Then t must not join the chain of other.
 func (tb *table) costsMore(t, other *target) bool {
 	return tb.price != nil && tb.price(t) > tb.price(other)+time.Second
 }
 
-// choose returns a target of the activity that would be furthest behind even after its try, as in weighted fair queueing.
+// choose returns the accepted target that is furthest behind, or nil. Without a price, that is branch.choose at the root. With a
+// price, each activity proposes a target. The activity that would have the least progress after its try wins, as in weighted fair
+// queueing.
 //
 // Suppose that a restart takes 8 s, and a reset of connections no time. With equal shares, the faults on links then get 8 s before the
 // first kill. A search that ends early has spent its time on the cheap faults.

@@ -40,7 +40,7 @@ func supportedTactics(kinds []fault.Kind, supported []string) (all []*tactic) {
 	return all
 }
 
-// at returns the target of a tactic at a place. The function gets the variant of each try.
+// at returns the target of the tactic at a place. Each try calls write with the next variant of the tactic.
 func (t *tactic) at(place string, write func(*move, fault.Fault)) target {
 	first := t.variants[0]
 	return target{
@@ -51,7 +51,7 @@ func (t *tactic) at(place string, write func(*move, fault.Fault)) target {
 	}
 }
 
-// nameWithout leaves out a parameter for which the name of a target has the real value.
+// nameWithout returns the name of the tactic without one parameter. The name of a target states the real value of that parameter.
 func (t *tactic) nameWithout(param string) string {
 	return faultexpr.Read(t.name).Without(param).String()
 }
@@ -61,7 +61,7 @@ func isSilent(f fault.Fault) bool { return slices.Contains(f.Spec.Needs.Lab, lab
 // isError reports whether the node of a tactic at a step keeps running.
 func (t *tactic) isError() bool { return !restarts(t.variants[0].Spec) }
 
-// accepts reports whether a tactic can aim at a call. A kind without that parameter suits each one.
+// accepts reports whether the tactic can aim at a file call. A fault without the parameter "call" suits every call.
 func (t *tactic) accepts(call string) bool {
 	_, err := t.variants[0].With(map[string]string{"call": call})
 	return err == nil || t.variants[0].Param("call") == ""

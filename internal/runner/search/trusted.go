@@ -18,7 +18,9 @@ func (l layout) testedRoles() []string { return slices.DeleteFunc(l.ownRoles(), 
 // testedNodes returns the nodes of those roles on which a fault tests something.
 func (l layout) testedNodes(f fault.Fault) (nodes []int) {
 	for node := range l.size {
-		if role := l.roles.Of(node); role.IsTested() && (role.HoldsData || !needsData(f)) {
+		role := l.roles.Of(node)
+		lacksData := needsData(f) && !role.HoldsData
+		if role.IsTested() && !lacksData {
 			nodes = append(nodes, node)
 		}
 	}
@@ -30,8 +32,9 @@ func looksInside(f fault.Fault) bool {
 	return slices.ContainsFunc(f.Spec.Params, func(p fault.Param) bool { return p.Name == "function" })
 }
 
-// sparingTrusted returns a fault that tests the callers of a trusted node, and not its storage engine. A sync that fails leaves a hole
-// in a log, just like a torn append, so the write fails instead.
+// sparingTrusted changes a fault that may hit a trusted node, so that it tests the node's callers and not its storage engine. A fault
+// at a function moves to a tested node. A disk error fails a whole write, because a failed sync or a short write could leave a hole in
+// a log. Other faults tear no write.
 func (m *move) sparingTrusted(f fault.Fault) fault.Fault {
 	if !slices.ContainsFunc(schedule.RestartTargets(m.size, f), func(node int) bool { return m.Roles.Of(node).Trusted }) {
 		return f

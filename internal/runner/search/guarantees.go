@@ -16,16 +16,17 @@ const (
 	leadTime = 500 * time.Millisecond
 	// New requests must follow those that hang in a short election. Otherwise their timeout would count as the failover time.
 	measuringLoad = 1200 * time.Millisecond
-	// The remaining time of the search must be so many times as long as a held fault.
+	// A held fault begins only if the search has at least holdFactor times its duration left.
 	holdFactor = 3
 )
 
-// addPromises adds a short cycle for each promise. The first ones also time the failover, and record a profile under a steady load.
-func addPromises(s *service) {
+// addGuaranteeTests adds a short cycle for each guarantee of the service. The first ones also measure the failover, and record a
+// profile under a steady load.
+func addGuaranteeTests(s *service) {
 	restart := s.kindFor(fault.OnRestart)
 	observed := setup{observes: profile.StepsAndLinks}
 	if restart != nil || !s.Gentle {
-		addPromise(s, "", observed, func(m *move) {
+		addGuaranteeTest(s, "", observed, func(m *move) {
 			m.options.Load = leadTime + measuringLoad
 			if restart != nil {
 				m.put(m.aimed(restart.first(), primary), leadTime)
@@ -35,45 +36,45 @@ func addPromises(s *service) {
 	if s.Gentle || !s.TestsPromises {
 		return
 	}
-	onData := func(promise string, with setup, k *kind, nodes string) {
+	onData := func(guarantee string, with setup, k *kind, nodes string) {
 		if k != nil {
-			addPromise(s, promise, with, func(m *move) { m.put(m.aimed(k.first(), m.holders(nodes)), leadTime) })
+			addGuaranteeTest(s, guarantee, with, func(m *move) { m.put(m.aimed(k.first(), m.holders(nodes)), leadTime) })
 		}
 	}
 	if s.Guarantees.Durable && !s.Guarantees.Unsynced {
 		onData("synced", observed, s.kindFor(fault.OnSync), "all")
 		if s.table.price != nil { // it also tests durable, so an application has a verdict after a single restart
-			slices.Reverse(s.table.promises)
+			slices.Reverse(s.table.guarantees)
 		}
 	}
 	if restart != nil && s.Nodes > 1 { // it also shows how each role starts
-		promise := ""
+		guarantee := ""
 		if s.Guarantees.Durable {
-			promise = "durable"
+			guarantee = "durable"
 		}
-		addPromise(s, promise, observed, func(m *move) { m.put(m.aimed(restart.first(), "all"), leadTime+measuringLoad) })
+		addGuaranteeTest(s, guarantee, observed, func(m *move) { m.put(m.aimed(restart.first(), "all"), leadTime+measuringLoad) })
 	}
 	for _, workload := range s.OtherWorkloads {
 		if restart != nil {
-			addPromise(s, workload, setup{workload: workload}, func(m *move) { m.put(m.aimed(restart.first(), primary), leadTime) })
+			addGuaranteeTest(s, workload, setup{workload: workload}, func(m *move) { m.put(m.aimed(restart.first(), primary), leadTime) })
 		}
 	}
 	if s.Guarantees.RejoinsAfterDataLoss {
 		onData("rejoins-after-data-loss", setup{}, s.kindFor(fault.OnRejoin), "any")
 	}
 	for _, k := range s.kinds {
-		if promise := k.Spec.Needs.Promise; promise != "" { // it is offered only to a system that gives the promise
-			onData(promise, setup{}, k, "any")
+		if guarantee := k.Spec.Needs.Promise; guarantee != "" { // it is offered only to a system that gives the guarantee
+			onData(guarantee, setup{}, k, "any")
 		}
 	}
 }
 
-// addPromise takes the word of a guarantee, or "".
-func addPromise(s *service, promise string, with setup, write func(*move)) {
-	t := target{setup: with, priority: promised, isOnce: true}
+// addGuaranteeTest adds one such cycle. The argument guarantee is the name under which results list it, or "" if they do not.
+func addGuaranteeTest(s *service, guarantee string, with setup, write func(*move)) {
+	t := target{setup: with, priority: forVerdict, isOnce: true}
 	t.isAlone = true
-	if promise != "" {
-		t.name = profile.PromisePrefix + promise
+	if guarantee != "" {
+		t.name = profile.PromisePrefix + guarantee
 	}
 	t.write = func(m *move) {
 		m.options.Burst = 0
@@ -92,7 +93,7 @@ func addHeldFaults(s *service) {
 	}
 	hold := s.holdTime()
 	first := s.priorityOfWaits()
-	for _, victim := range sparedTargets(s.promisedCluster()) {
+	for _, victim := range sparedTargets(s.guaranteedCluster()) {
 		node, err := strconv.Atoi(victim)
 		isExternal := err == nil && s.Roles.Of(node).External
 		for _, k := range s.suiting(fault.OnAbsence) {
@@ -114,7 +115,7 @@ func addHeldFaults(s *service) {
 	}
 }
 
-// Waived returns the promises that no cycle tests on purpose if some kinds are left out.
+// Waived returns the guarantees that the search cannot test on purpose, because the user has left out all kinds that would test them.
 func Waived(kinds []fault.Kind, without []string) (names []string) {
 	isLeftOut := func(target fault.TargetType) bool {
 		return len(without) > 0 && !slices.ContainsFunc(kinds, func(k fault.Kind) bool {
@@ -130,8 +131,9 @@ func Waived(kinds []fault.Kind, without []string) (names []string) {
 	return names
 }
 
-// sparedTargets returns a node of each optional role first. If the service can spare any other node, a follower and the leader follow.
-// Otherwise a node of each role that has a replacement does.
+// sparedTargets returns selectors for the nodes that the service must be able to do without. One node of each optional role comes
+// first. If the service can spare any one node, a follower and the leader come next. Otherwise, one node of each role that has a
+// replacement comes next.
 func sparedTargets(cluster *history.History) []string {
 	var optional, replaceable []string
 	sparesAny := true
