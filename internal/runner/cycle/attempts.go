@@ -27,7 +27,10 @@ func needsAttempt(p *plan, r metrics.Record) bool {
 	if metrics.OnlyLacksCoverage(r.Findings) || metrics.MissedAllWrites(r.Findings) || choseIdleLinks(r) {
 		return true
 	}
-	return r.Verdict == metrics.Pass && (hasLowCoverage(p, r) || p.wasRepeated())
+	if r.Verdict != metrics.Pass {
+		return false
+	}
+	return hasLowCoverage(p, r) || p.wasRepeated()
 }
 
 // hasLowCoverage reports whether a cycle had fewer writes during its fault than a fast

@@ -124,7 +124,7 @@ func (c *chain) lastFaultHadEffect() (had bool) {
 	return had
 }
 
-// beginRound reports whether the service has acknowledged a new change.
+// beginRound starts the load of a round. It reports whether the service has acknowledged a new change.
 func (c *chain) beginRound(ctx context.Context, bursts *clients.Bursts, round, firstWindow int) bool {
 	if c.isSolo(round) && c.plan.schedule.Burst == 1 {
 		return c.awaitSoloAck(ctx, bursts, func() bool { return c.mustSettle(firstWindow) })
@@ -156,7 +156,8 @@ func (c *chain) withinLimit(ctx context.Context, await func(context.Context) boo
 	return await(limited)
 }
 
-// afterOutage ends a chain of the search even if the refusals are correct, such as "sold out". Each later round would wait again.
+// afterOutage returns how a cycle goes on after the service has not served in time. A cycle of the search ends, even if the refusals
+// are correct, such as "sold out": each later round would wait again. Other cycles wait for recovery, and then continue.
 func (c *chain) afterOutage(at progress) progress {
 	if c.plan.isSearch {
 		return progress{next: len(c.plan.schedule.Rounds)}
@@ -169,12 +170,15 @@ func (c *chain) hasNodeDown() (has bool) {
 	return has
 }
 
-// mustSettle reports whether the next fault could hide a failure, or profit from an excuse. It looks at the windows from a position on.
+// mustSettle reports whether the chain must wait for recovery before its next fault. That fault could otherwise hide a failure, or
+// cause an exit that an earlier fault excuses. It looks at the fault windows from firstWindow on.
 func (c *chain) mustSettle(firstWindow int) (must bool) {
 	c.rec.withHistory(func(h *history.History) {
 		recent := history.History{Expectations: h.Expectations, Roles: h.Roles, Restarts: h.Restarts, FaultWindows: h.FaultWindows[firstWindow:]}
 		for node, n := range c.nodes.all() {
-			must = must || n.Running() && recent.MayExit(node, c.rec.elapsed())
+			if !must && n.Running() {
+				must = recent.MayExit(node, c.rec.elapsed())
+			}
 		}
 		hasFailedStart := slices.ContainsFunc(h.Restarts, func(r history.Restart) bool { return r.Error != "" && !c.nodes.isRunning(r.Node) })
 		must = must || hasFailedStart || c.nodes.hasUnexplainedExit() || hasTimedOut(h.Liveness, 0, c.plan.settings.recoveryLimit())

@@ -61,8 +61,8 @@ func workedAt(c *cycle) time.Time {
 	return time.Time{}
 }
 
-// fallBackToDrive gives up the disk model of a reproducer if no cluster starts on it, as below another seccomp listener. It reports
-// whether it has.
+// fallBackToDrive switches from the disk model to the simulated drive if the cluster did not start. That happens under another seccomp
+// listener, for example. It reports whether it has switched.
 func (r *Runner) fallBackToDrive(ctx context.Context, c *cycle, record metrics.Record) bool {
 	if r.Disk != history.ModelDisk || !hasFailed(record) || !workedAt(c).IsZero() || fault.CheckSimulatedDisks(ctx) != nil {
 		return false
@@ -71,13 +71,15 @@ func (r *Runner) fallBackToDrive(ctx context.Context, c *cycle, record metrics.R
 	return true
 }
 
-// hasFailed includes a cluster that did not start.
+// hasFailed reports whether a run has failed or has a harness error, such as a cluster that did not start. An interrupted run has not
+// failed.
 func hasFailed(r metrics.Record) bool {
-	return !r.Interrupted && (r.Verdict == metrics.Fail || r.HarnessError != nil)
+	hasProblem := r.Verdict == metrics.Fail || r.HarnessError != nil
+	return hasProblem && !r.Interrupted
 }
 
-// failsWithoutRules reports whether the filter alone makes an attempt fail. A disk fault is weaker without the filter, so a pass without
-// it would not show that the filter was to blame.
+// failsWithoutRules runs an attempt again with the seccomp filter, but without the rules of its disk faults, and reports whether it
+// still fails. Just removing the filter would prove nothing: that also weakens the disk faults, so a real bug could pass.
 func (r *Runner) failsWithoutRules(ctx context.Context, p *plan) bool {
 	logDir := r.LogDir(p.number) + ".control"
 	defer os.RemoveAll(logDir)

@@ -58,7 +58,8 @@ func (l *lifeDriver) observe(raw seccomp.Call, _ bool) <-chan struct{} {
 	l.followsFirst = o.Variant != ""
 	if isWanted {
 		l.mark(Moment{Call: o.Call}, raw.PID, func(s durable.State) bool {
-			return s == durable.Killed || s != durable.OnlySynced && o.Number == 1 && o.Name != filecall.Sync
+			getsPowerCut := s != durable.OnlySynced && o.Number == 1 && o.Name != filecall.Sync
+			return s == durable.Killed || getsPowerCut
 		})
 	}
 	return nil
@@ -137,7 +138,8 @@ func (l *lifeDriver) endLoad(ctx context.Context) error {
 	}
 	exits := l.cycle.rec.history.Exits
 	for _, e := range exits[max(0, len(exits)-1):] { // the kill may have met a process that was just ending
-		if !e.Expected || strings.HasPrefix(e.Status, "exit status") && e.Status != "exit status 137" {
+		hasOwnStatus := strings.HasPrefix(e.Status, "exit status") && e.Status != "exit status 137" // 137 is that of SIGKILL
+		if !e.Expected || hasOwnStatus {
 			return fmt.Errorf("the node ended during the workload, without a fault: %s", strings.TrimSpace(e.Status+" "+e.Message))
 		}
 	}

@@ -110,7 +110,10 @@ func (r *Recording) until(at time.Duration) history.History {
 			lastHeal = max(lastHeal, w.Healed)
 		}
 	}
-	h.Exits = slices.DeleteFunc(slices.Clone(recorded.Exits), func(e history.Exit) bool { return e.At > at || e.Expected && e.At > lastHeal })
+	h.Exits = slices.DeleteFunc(slices.Clone(recorded.Exits), func(e history.Exit) bool {
+		isExpectedAfterHeal := e.Expected && e.At > lastHeal
+		return e.At > at || isExpectedAfterHeal
+	})
 	for _, restart := range recorded.Restarts {
 		if restart.Ready > at {
 			restart.Ready = history.Never

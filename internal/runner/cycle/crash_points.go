@@ -232,7 +232,8 @@ func (t *CrashTest) judge(unreadable string) Crash {
 	findings = slices.DeleteFunc(findings, func(f metrics.Finding) bool {
 		isInvariant := slices.ContainsFunc(h.Invariants, func(v history.Invariant) bool { return v.Name == f.Checker })
 		isUndecided := isInvariant && f.Verdict == metrics.Inconclusive && unreadable == ""
-		return !f.Gating || f.Verdict != metrics.Fail && f.Verdict != metrics.Error && !isUndecided
+		isProblem := f.Verdict == metrics.Fail || f.Verdict == metrics.Error || isUndecided
+		return !f.Gating || !isProblem
 	})
 	if restart := h.Restarts[len(h.Restarts)-1]; restart.Ready == history.Never && len(findings) == 0 {
 		unreadable = restart.Error
@@ -253,7 +254,8 @@ func (t *CrashTest) judge(unreadable string) Crash {
 	for _, v := range h.Invariants {
 		if n := len(v.Evaluations); n > 0 && v.Each != "" {
 			crash.Acknowledged = max(crash.Acknowledged, v.Evaluations[n-1].Checked)
-			crash.LacksOperations = crash.LacksOperations || v.Evaluations[n-1].Missing != nil && crash.Verdict == metrics.Fail
+			failsWithMissing := v.Evaluations[n-1].Missing != nil && crash.Verdict == metrics.Fail
+			crash.LacksOperations = crash.LacksOperations || failsWithMissing
 		}
 	}
 	return crash

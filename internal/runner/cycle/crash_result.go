@@ -26,8 +26,9 @@ func (r *Runner) CrashResult(ctx context.Context, number int, began time.Time, c
 	info.Duration = time.Since(began)
 	var result Result
 	gap, hasGap := errors.AsType[*GapError](err)
+	isDecided := err == nil || crash.Verdict == metrics.Fail
 	switch {
-	case crash.Checked > 0 && (err == nil || crash.Verdict == metrics.Fail):
+	case crash.Checked > 0 && isDecided:
 		result, err = crash.result(p, info)
 		hasOnlyRestarted := crash.Verdict == metrics.Pass && crash.Acknowledged == 0
 		if p.isGenerated && hasOnlyRestarted && result.Record.Verdict == metrics.Inconclusive {

@@ -69,7 +69,8 @@ func (t *CrashTest) Try(ctx context.Context, trial Trial, beforeRestart func()) 
 	if err != nil {
 		return Crash{}, err
 	}
-	if !wait.IsClosed(r.hit) || len(hits.Calls) == 0 && !r.IsControl || hits.Err != nil {
+	hasMissed := len(hits.Calls) == 0 && !r.IsControl
+	if !wait.IsClosed(r.hit) || hasMissed || hits.Err != nil {
 		return Crash{}, ErrNotReached
 	}
 	h, err := r.history(hits)

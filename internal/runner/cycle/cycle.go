@@ -102,9 +102,11 @@ func (c *cycle) ownName(name string) string {
 	return name
 }
 
-// skipsLaterRounds reports whether the search is over, or has left the service broken. Further rounds would only wait for their limits.
+// skipsLaterRounds reports whether a cycle of the search ends early: its time is over, or a fault has left the service broken. Further
+// rounds would only wait for their time limits.
 func (c *cycle) skipsLaterRounds() bool {
-	if !c.plan.isSearch || c.progress.skipsRecovery || len(c.rec.history.FaultWindows) == 0 {
+	hasAwaitedRecovery := len(c.rec.history.FaultWindows) > 0 && !c.progress.skipsRecovery
+	if !c.plan.isSearch || !hasAwaitedRecovery {
 		return false
 	}
 	return c.isBroken() || c.audit.hasViolation() || len(c.nodes.down()) > 0 || c.plan.isOverdue()

@@ -102,7 +102,7 @@ func (s *driverSet) start(ctx context.Context) {
 	s.keepLoading(ctx)
 }
 
-// keepLoading lets the drivers work for a while. Their requests are invisible, so no condition says that they have begun.
+// keepLoading lets the drivers work for a fixed time. chaosctl cannot see their requests, so it cannot wait for them instead.
 func (s *driverSet) keepLoading(ctx context.Context) {
 	if s.past.driverMargin > 0 {
 		wait.Sleep(ctx, s.past.driverMargin)
@@ -147,7 +147,11 @@ func (s *driverSet) startEach(selects func(history.Driver) bool, do func(driver 
 	var running sync.WaitGroup
 	s.rec.withHistory(func(h *history.History) {
 		for i, d := range h.Drivers {
-			isBroken := func(r history.DriverRun) bool { return r.Baseline && (r.Problem != "" || !r.Passed && !d.Eventually) }
+			isBroken := func(r history.DriverRun) bool {
+				hasFailedForGood := !r.Passed && !d.Eventually
+				isUnusable := r.Problem != "" || hasFailedForGood
+				return r.Baseline && isUnusable
+			}
 			if selects(d) && !slices.ContainsFunc(d.Runs, isBroken) {
 				running.Go(func() { do(i) })
 			}

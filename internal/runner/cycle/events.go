@@ -42,7 +42,10 @@ func newDetector(ctx context.Context, set *nodeSet, w schedule.Wait, isAttached 
 		former := set.askLeader(ctx)
 		return detector{leaderInterval, func(ctx context.Context) (int, bool) {
 			leader := set.askLeader(ctx)
-			return leader, leader != cluster.AnyNode && (leader != former || hasRestarted(leader))
+			if leader == cluster.AnyNode {
+				return leader, false
+			}
+			return leader, leader != former || hasRestarted(leader)
 		}}
 	case schedule.OnLog:
 		tails := each.Map(nodes, nodelog.NewTail)

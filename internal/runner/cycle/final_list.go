@@ -156,15 +156,17 @@ func (l *finalList) confirm(ctx context.Context, reader cluster.RowReader, row l
 		return slices.ContainsFunc(o.Rows, func(other history.Row) bool { return other.Key == row.Key && other.Hash == hash })
 	}
 	final := l.rec.history.ByNamespace()[0].LastObservationsAt(history.AtFinal)
-	if isFound && (!l.past.read.showsValues || slices.ContainsFunc(final, hasValue)) { // the node may pass the read on
+	hasPlausibleValue := !l.past.read.showsValues || slices.ContainsFunc(final, hasValue)
+	if isFound && hasPlausibleValue { // the node may pass the read on
 		return nil
 	}
 	again := l.observer.readNode(ctx, history.DuringLoad, row.node, l.rec.history.Namespace)
 	isListed := slices.ContainsFunc(again.Rows, func(other history.Row) bool { return other.Key == row.Key })
+	mayBeListed := isListed || !again.Readable()
 	switch {
 	case isFound && !hasValue(again):
 		return fmt.Errorf("%s: another value than the node lists", row.ID)
-	case !isFound && (isListed || !again.Readable()):
+	case !isFound && mayBeListed:
 		return fmt.Errorf("%s: not found, although the node lists it", row.ID)
 	}
 	return nil

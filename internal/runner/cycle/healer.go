@@ -82,7 +82,8 @@ func (h *healer) heal(ctx context.Context, active fault.Injection, f *scheduledF
 		return fmt.Errorf("heal %v: %w", f, err) // the cleanup tries again
 	}
 	h.rec.emitFault(event.FaultHealed, window)
-	isDown := window.Killed || window.Restarted && !slices.ContainsFunc(window.Nodes, h.nodes.isRunning)
+	hasNotReturned := window.Restarted && !slices.ContainsFunc(window.Nodes, h.nodes.isRunning)
+	isDown := window.Killed || hasNotReturned
 	returnsInRound := f.Down > 0 && !f.UntilSettled && window.Disk != history.DiskGone
 	if isDown && returnsInRound {
 		h.restartAfter(ctx, f, window)

@@ -141,8 +141,11 @@ func (a *audit) finish(ctx context.Context, isInOutage bool) error {
 	}
 	limit := a.plan.settings.recoveryLimit()
 	a.evaluateUntil(ctx, holdsEventually, limit+min(a.allowance, maxBacklogTime), func(e history.Evaluation) bool {
-		hasFailed := e.Error != "" || e.Missing != nil && e.Missing.Unanswered == e.Missing.Count
-		return e.Holds || e.Waited > 0 || e.CaughtUp || isInOutage && (hasFailed || a.plan.isOverdue())
+		lacksOnlyResponses := e.Missing != nil && e.Missing.Unanswered == e.Missing.Count
+		hasFailed := e.Error != "" || lacksOnlyResponses
+		hasNoChance := hasFailed || a.plan.isOverdue()
+		givesUp := isInOutage && hasNoChance
+		return e.Holds || e.Waited > 0 || e.CaughtUp || givesUp
 	})
 	a.stop()
 	a.evaluateUntil(ctx, holdsAlways, limit, func(e history.Evaluation) bool { return e.Error == "" || isInOutage })
@@ -195,7 +198,8 @@ func (a *audit) evaluate(ctx context.Context, index int, name string, node int) 
 			a.addEarlierWait(index, &e)
 		}
 	}
-	isEvidence := e.Error == "" || e.Final && ctx.Err() == nil
+	isCompleteFinal := e.Final && ctx.Err() == nil
+	isEvidence := e.Error == "" || isCompleteFinal
 	if isEvidence {
 		a.record(index, e)
 	}
@@ -209,7 +213,10 @@ func (a *audit) addEarlierWait(index int, final *history.Evaluation) {
 	a.rec.withHistory(func(h *history.History) {
 		for _, e := range h.Invariants[index].Evaluations {
 			isSameWait := e.Node == final.Node && e.Waited > 0 && e.IsBroken() == final.IsBroken() && h.UndisturbedFrom(final.Began) <= e.Began
-			if isSameWait && (haveProbesHadTime || !mayMissMore(*final, e)) {
+			if !isSameWait {
+				continue
+			}
+			if haveProbesHadTime || !mayMissMore(*final, e) {
 				final.Waited = e.Waited + final.Began - e.Began
 				final.Allowance = e.Allowance
 			}
@@ -233,10 +240,11 @@ func (a *audit) ask(ctx context.Context, name string, node int, since time.Time)
 	var e history.Evaluation
 	partial, isPartial := a.auditor.(partialAuditor)
 	blaming, canBlame := a.auditor.(blamingAuditor)
+	isDecisive := func() bool { return isFinal || a.mustHoldAlways(name) }
 	switch n := a.nodes.node(node); {
 	case !n.Running():
 		e.Error = "the node does not run"
-	case canBlame && since.IsZero() && (isFinal || a.mustHoldAlways(name)):
+	case canBlame && since.IsZero() && isDecisive():
 		e = blaming.EvaluateWithOffenders(ctx, n.Config(), name)
 	case isPartial:
 		e = partial.EvaluateSince(ctx, n.Config(), name, since)
@@ -296,7 +304,8 @@ func dropResponse(all []history.Evaluation) {
 func (a *audit) hasViolation() (has bool) {
 	a.rec.withHistory(func(h *history.History) {
 		has = slices.ContainsFunc(h.Invariants, func(v history.Invariant) bool {
-			return isOverdue(v) || holdsAlways(v) && slices.ContainsFunc(v.Evaluations, history.Evaluation.IsBroken)
+			wasBroken := holdsAlways(v) && slices.ContainsFunc(v.Evaluations, history.Evaluation.IsBroken)
+			return isOverdue(v) || wasBroken
 		})
 	})
 	return has

@@ -156,7 +156,8 @@ func (k *killer) killPlainly(ctx context.Context, nodes []int) error {
 // hasTakenAll reports whether the last loss is over, and has spared no files from which the nodes could slowly load their data.
 func (k *killer) hasTakenAll() bool {
 	e := k.plan.experiment
-	hasOtherFiles := e.hasOtherFiles || k.sparedData != "" || k.outside != nil && len(k.outside.Warnings()) > 0
+	hasFilesOutside := k.outside != nil && len(k.outside.Warnings()) > 0
+	hasOtherFiles := e.hasOtherFiles || k.sparedData != "" || hasFilesOutside
 	return len(k.rec.history.FaultWindows) == len(e.Kills) && !hasOtherFiles
 }
 

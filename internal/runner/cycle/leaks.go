@@ -39,7 +39,10 @@ func (l *leakChecker) undecided() (slowest *growth.Rise) {
 		}
 		n := l.nodes.node(r.Node)
 		isRunning := n.Running() && n.Process().PID() == r.From.PID
-		if r.State == growth.Undecided && isRunning && (slowest == nil || r.Share() > slowest.Share()) {
+		if r.State != growth.Undecided || !isRunning {
+			continue
+		}
+		if slowest == nil || r.Share() > slowest.Share() {
 			slowest = &r
 		}
 	}

@@ -93,12 +93,16 @@ func (d *loadDriver) createWorkload(configs []cluster.NodeConfig, observe observ
 	return nil
 }
 
-// mayHaveLostData errs towards true. Only the judge knows whether enough copies were left.
+// mayHaveLostData reports whether a fault so far may have lost data without breaking a guarantee. In doubt, it reports true: only the
+// checkers know whether enough copies were left.
 func (d *loadDriver) mayHaveLostData() (mayHave bool) {
-	promised := d.plan.settings.Guarantees
+	guarantees := d.plan.settings.Guarantees
 	d.rec.withHistory(func(h *history.History) {
-		mayHave = !promised.Durable && len(h.Exits) > 0 || slices.ContainsFunc(h.FaultWindows, func(w history.FaultWindow) bool {
-			return w.Disk != history.DiskIntact || promised.Unsynced && w.Facts[history.DisksCut] > 0 || !promised.Durable && w.MayLeaveDown()
+		hasVolatileExit := !guarantees.Durable && len(h.Exits) > 0
+		mayHave = hasVolatileExit || slices.ContainsFunc(h.FaultWindows, func(w history.FaultWindow) bool {
+			dropsUnsynced := guarantees.Unsynced && w.Facts[history.DisksCut] > 0
+			dropsMemory := !guarantees.Durable && w.MayLeaveDown()
+			return w.Disk != history.DiskIntact || dropsUnsynced || dropsMemory
 		})
 	})
 	return mayHave

@@ -64,7 +64,8 @@ func (s *logScanner) mark() {
 func (s *logScanner) noteFaults() {
 	for _, w := range s.rec.history.FaultWindows {
 		at := s.rec.started.Add(w.InjectStarted)
-		if w.InjectStarted != history.Never && (s.disturbed.IsZero() || at.Before(s.disturbed)) {
+		isEarliest := s.disturbed.IsZero() || at.Before(s.disturbed)
+		if w.InjectStarted != history.Never && isEarliest {
 			s.disturbed = at
 		}
 	}
@@ -160,7 +161,8 @@ func (s *logScanner) explainExits(node int, n lab.Node, since int64) {
 	h := &s.rec.history
 	for i := range h.Exits {
 		e := &h.Exits[i]
-		if e.Node != node || e.Message != "" || e.Expected && !endsFailedStart(h, *e) {
+		isOrdinaryExit := e.Expected && !endsFailedStart(h, *e)
+		if e.Node != node || e.Message != "" || isOrdinaryExit {
 			continue
 		}
 		begin, end := s.marks.Run(node, s.rec.started.Add(e.At), since, s.scanned[node])

@@ -107,7 +107,8 @@ func (ob *observer) readNodeWith(ctx context.Context, read readFunc, stage histo
 	})
 	mayReadOthers := ob.plan.traits.Routed && !ob.plan.traits.Sharded // a shard lists only its own keys
 	isOwnResponse := slices.Equal(responders, []int{node})
-	o.Routed = (mayReadOthers || len(responders) > 0) && !isOwnResponse
+	mayBeRouted := mayReadOthers || len(responders) > 0
+	o.Routed = mayBeRouted && !isOwnResponse
 	if errors.Is(err, cluster.ErrNotLeader) && ob.followsLeader.Load() {
 		o.Routed = true
 		reading, err = ob.readLeader(ctx, read, space, err)

@@ -34,7 +34,7 @@ type plan struct {
 	schedule        schedule.Schedule
 	experiment      *Experiment // nil for a cycle of a campaign
 	isGenerated     bool
-	isSearch        bool // a fault that must wait for its moment is left out
+	isSearch        bool // generated and not Runner.Patient: to save time, it may skip faults and end early
 	logsRequests    bool
 	observes        profile.Subject
 	mostClients     int
@@ -171,7 +171,8 @@ func (p *plan) operations() int {
 		}
 		return min(total, maxPlanned)
 	}
-	if !s.IsTimed() || s.Writes > 0 && p.settings.Rate == 0 {
+	statesWrites := s.Writes > 0 && p.settings.Rate == 0
+	if !s.IsTimed() || statesWrites {
 		return p.settings.Writes
 	}
 	most := 0
@@ -215,7 +216,7 @@ func (p *plan) settlingsBefore(f *scheduledFault) (settlings int) {
 	return settlings
 }
 
-// skipsRecoveryAfter reports whether the next round follows a round at once, without a wait for recovery.
+// skipsRecoveryAfter reports whether the next round follows the given one at once, without a wait for recovery.
 func (p *plan) skipsRecoveryAfter(round int) bool {
 	rounds := p.schedule.Rounds
 	lacksBursts := p.schedule.Burst > 0 && !p.hasBursts() // only the liveness check can show that the service is back
@@ -241,7 +242,8 @@ func (p *plan) hasSuccessor() bool {
 	return cycles < p.reuse && p.continues(p.number)
 }
 
-// isSound reports whether a cycle has passed. In a timed cycle, some of the faults may have had no effect.
+// isSound reports whether a cycle has left its cluster fit for another one. It must have passed, except that some faults of a timed
+// cycle may have had no effect.
 func (p *plan) isSound(record metrics.Record) bool {
 	if record.Verdict == metrics.Pass {
 		return true

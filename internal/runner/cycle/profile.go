@@ -128,7 +128,9 @@ func fastestRestarts(h *history.History) map[string]int64 {
 	for _, r := range h.Restarts {
 		role := h.Roles.Of(r.Node).Name
 		took := (r.Ready - r.Started).Milliseconds()
-		if before, isKnown := fastest[role]; r.Ready != history.Never && (!isKnown || took < before) {
+		before, isKnown := fastest[role]
+		isFastest := !isKnown || took < before
+		if r.Ready != history.Never && isFastest {
 			fastest[role] = took
 		}
 	}
@@ -160,7 +162,8 @@ func (p *profileRecorder) mayHaveCaused(r metrics.Record) bool {
 	}
 	startedLate := slices.ContainsFunc(p.rec.history.Restarts, func(r history.Restart) bool { return r.TimedOut })
 	isOther := func(s metrics.Symptom) bool {
-		isLate := s.Checker == metrics.RecoveryTimeCheck || s.Checker == "crash_recovery" && startedLate
+		isLateStart := s.Checker == "crash_recovery" && startedLate
+		isLate := s.Checker == metrics.RecoveryTimeCheck || isLateStart
 		isDriver := slices.ContainsFunc(p.rec.history.Drivers, func(d history.Driver) bool { return d.Name == s.Checker }) // it has its own limits
 		return !isLate && !isDriver
 	}

@@ -53,7 +53,8 @@ func (a *audit) hasNoticedLoss() (has bool) {
 	a.rec.withHistory(func(h *history.History) {
 		has = slices.ContainsFunc(h.Invariants, func(v history.Invariant) bool {
 			return slices.ContainsFunc(v.Evaluations, func(e history.Evaluation) bool {
-				return v.MissesData(e) && (!v.Eventually || e.CaughtUp)
+				hasHadItsTime := !v.Eventually || e.CaughtUp
+				return v.MissesData(e) && hasHadItsTime
 			})
 		})
 	})

@@ -100,7 +100,8 @@ func (re *rereader) run(ctx context.Context, hasAgreed bool) error {
 		if err != nil {
 			return err
 		}
-		if ctx.Err() != nil || !hasAgreed && r.Lost == 0 { // other checkers explain nodes that differ
+		onlyDiffers := !hasAgreed && r.Lost == 0 // other checkers explain nodes that differ
+		if ctx.Err() != nil || onlyDiffers {
 			return context.Cause(ctx)
 		}
 		re.rec.history.Rereads = append(re.rec.history.Rereads, r)
@@ -181,7 +182,8 @@ func (re *rereader) reread(ctx context.Context, s settledRows) history.Reread {
 		keys := maps.Clone(shown)
 		maps.Copy(keys, s.hashes)
 		maps.DeleteFunc(keys, func(key, _ string) bool {
-			return shown[key] == s.hashes[key] || s.uncertain[key] || shown[key] == "" && isElsewhere[key]
+			isOnOtherNode := shown[key] == "" && isElsewhere[key]
+			return shown[key] == s.hashes[key] || s.uncertain[key] || isOnOtherNode
 		})
 		for key := range keys {
 			differing[key]++

@@ -37,7 +37,8 @@ func (g *restartGuard) mayExit() (nodes []int) {
 	return nodes
 }
 
-// targets returns the nodes that the faults of a round may restart, unless they only hit the node that the last round has restarted.
+// targets returns the nodes that the faults of a round may restart. It returns none if that is only the node that the round before has
+// just restarted.
 func (g *restartGuard) targets(round int) []int {
 	rounds := g.plan.schedule.Rounds
 	nodes := schedule.RestartTargets(g.plan.settings.Nodes, rounds[round].Faults...)
@@ -49,7 +50,8 @@ func (g *restartGuard) targets(round int) []int {
 			return
 		}
 		last := h.FaultWindows[len(h.FaultWindows)-1]
-		if (last.Killed || last.Restarted) && slices.Equal(last.Nodes, nodes) && len(last.Guests) == 0 {
+		hasEndedNodes := last.Killed || last.Restarted
+		if hasEndedNodes && slices.Equal(last.Nodes, nodes) && len(last.Guests) == 0 {
 			nodes = nil
 		}
 	})

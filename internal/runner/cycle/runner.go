@@ -72,7 +72,8 @@ type Runner struct {
 	// schedules that may follow on the same cluster.
 	Generated bool
 	Later     []schedule.Schedule
-	// Patient makes generated faults wait for their moment as long as named ones.
+	// Patient makes generated faults wait for their moment as long as named ones. It is set for the cycle that a replay or a
+	// trial is about.
 	Patient bool
 	// LogsRequests puts a proxy between different roles even if no fault needs one, so that a failure can be traced to a request.
 	// Applications and generated schedules always get it.

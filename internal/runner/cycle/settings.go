@@ -1,7 +1,3 @@
-// Package cycle runs one cycle: it starts a cluster, runs a workload, injects a fault while
-// requests are in flight, heals it, waits until the nodes agree, and reads them in full.
-//
-// The type cycle orders the stages. Its parts own the state and do the work; newCycle shows which part uses which.
 package cycle
 
 import (

@@ -52,7 +52,8 @@ func (s *settler) readAtEnd(ctx context.Context) error {
 	if err := s.nodes.checkExits(); err != nil {
 		return err
 	}
-	if !s.isAgreed(readings) && (s.hasAgreed || s.hasRelapsed(readings)) && ctx.Err() == nil {
+	wasBetterBefore := func() bool { return s.hasAgreed || s.hasRelapsed(readings) }
+	if !s.isAgreed(readings) && wasBetterBefore() && ctx.Err() == nil {
 		for i := range readings {
 			readings[i].Stage = history.DuringPoll
 		}
@@ -112,7 +113,8 @@ func (s *settler) readAgain(ctx context.Context, w *settling, readsAll bool) {
 	}
 	w.last = slices.DeleteFunc(slices.Clone(w.last), func(o history.Observation) bool { return slices.Contains(nodes, o.Node) })
 	w.last = append(w.last, s.observer.read(ctx, history.DuringPoll, nodes)...)
-	isNewFailure := anyUnreadable(w.last) && (w.stage == history.AtFinal || s.hasRelapsed(w.last))
+	isNew := func() bool { return w.stage == history.AtFinal || s.hasRelapsed(w.last) }
+	isNewFailure := anyUnreadable(w.last) && isNew()
 	if isNewFailure && !w.isExtended { // the limit counts from this failure
 		w.recovered = max(w.recovered, s.rec.elapsed()+s.plan.settings.MaxRecovery)
 		w.isExtended = true
@@ -133,7 +135,8 @@ func (s *settler) assess(w *settling, began time.Duration) (isOver, isLate bool)
 	down := s.nodes.down()
 	awaitsFailover := s.plan.settings.Guarantees.ManualFailover && len(down) > 0
 	isDown := awaitsFailover || len(s.rec.history.Answering(down)) < len(w.nodes)
-	isLostForGood := state == load.Lost && (s.hasMovedOn(w.last, unchanged) || s.lacksOnlyRemovedRows(w.last))
+	cannotReturn := func() bool { return s.hasMovedOn(w.last, unchanged) || s.lacksOnlyRemovedRows(w.last) }
+	isLostForGood := state == load.Lost && cannotReturn()
 	mayRecover := began <= w.recovered && !isDown && !isLostForGood
 	mayBecomeReadable := mayRecover && anyUnreadable(w.last)
 	if began >= w.deadline && !mayBecomeReadable {

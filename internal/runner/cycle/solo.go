@@ -84,8 +84,8 @@ func (s *soloRounds) add(round schedule.Round, hadEffect bool) {
 	}
 }
 
-// wouldMiss reports whether earlier rounds have only waited in vain for the request of a round. The survey may have seen a request that
-// no longer comes, such as one that fills a cache.
+// wouldMiss reports whether earlier rounds have aimed at the request of a round, and none has hit it. The survey may have seen a
+// request that no longer comes, such as one that fills a cache.
 func (s *soloRounds) wouldMiss(round schedule.Round) bool {
 	aim, isAimed := aimOf(round)
 	wasHit, wasTried := s.wasHit[aim]
@@ -102,8 +102,9 @@ func (c *chain) awaitSoloAck(ctx context.Context, bursts *clients.Bursts, hasFai
 	return isServing && c.trySoloAck(ctx, bursts, schedule.AnyOperation, hasFailed)
 }
 
-// trySoloAck repeats the operation of the last round until the service decides it, because the fault may have broken only that one. Any
-// change follows, because the next operation may need its data.
+// trySoloAck reports whether the service acknowledges a change of the one client. It first repeats the operation of the last round
+// until that gets no server error, because the fault may have broken only that operation. It then sends any change, because the next
+// operation may need its data.
 func (c *chain) trySoloAck(ctx context.Context, bursts *clients.Bursts, operation string, hasFailed func() bool) (isAcked bool) {
 	const triesPerLimit = 5
 	limit := c.plan.settings.recoveryLimit()

@@ -50,7 +50,8 @@ func (r *restarter) awaitStable(ctx context.Context) {
 			}
 			last := exits[len(exits)-1]
 			hasCrashed := !last.Killed && last.Status != owed.CleanExit
-			return !hasCrashed || time.Since(last.At) > stableAfter && n.Running()
+			isStable := time.Since(last.At) > stableAfter && n.Running()
+			return !hasCrashed || isStable
 		})
 	}
 }
@@ -99,7 +100,8 @@ func (r *restarter) awaitLastStarts(ctx context.Context) error {
 
 // awaitTarget delays a fault while its only possible nodes are between two runs.
 func (in *injector) awaitTarget(ctx context.Context, f *scheduledFault, aim fault.Aim) {
-	if aim.Count < len(aim.Among) || !slices.Contains(f.Spec.Needs.Lab, lab.Signals) && !leases.ChangesProcess(&f.Fault) {
+	needsProcess := slices.Contains(f.Spec.Needs.Lab, lab.Signals) || leases.ChangesProcess(&f.Fault)
+	if aim.Count < len(aim.Among) || !needsProcess {
 		return
 	}
 	if slices.ContainsFunc(aim.Among, in.nodes.isRestarting) {

@@ -73,10 +73,12 @@ func (c *cycle) stopAndJudge(ctx context.Context, dataDir string, explainRefusal
 	return result
 }
 
-// keepData keeps nothing of nodes on other hosts. Files cannot be redacted, so with secrets the user must ask for it.
+// keepData saves the data of the nodes in a folder. It keeps nothing of nodes on other hosts. Files cannot be redacted, so if there
+// are secrets, it keeps them only if the user has asked for that.
 func (c *cycle) keepData(to string) error {
 	isLocal := c.attached == nil && c.nodes.exists() && !slices.ContainsFunc(c.nodes.all(), isMirror)
-	if to == "" || !isLocal || c.plan.redactor.HasSecrets() && !c.plan.keepsSecretData {
+	mayLeakSecrets := c.plan.redactor.HasSecrets() && !c.plan.keepsSecretData
+	if to == "" || !isLocal || mayLeakSecrets {
 		return nil
 	}
 	return keepdata.Copy(each.Map(c.nodes.configs(), func(n cluster.NodeConfig) string { return n.Dir }), to)

@@ -38,18 +38,19 @@ func saysCrossDevice(text string) bool {
 	return strings.Contains(text, "ross-device link") || strings.Contains(text, "EXDEV")
 }
 
-// needsHostTmp reports whether a refused rename has kept a cycle from passing. A line of a log discards no failure, because the
-// service may have copied the file instead.
+// needsHostTmp reports whether a refused rename has kept a cycle from passing. A mere line in a log is not enough to discard a
+// failure, because the service may have copied the file instead.
 func needsHostTmp(r metrics.Record, isLogged bool) bool {
 	isQuoted := slices.ContainsFunc(r.Findings, func(f metrics.Finding) bool { return f.Verdict == r.Verdict && saysCrossDevice(f.Reason) })
 	hasEndedCampaign := r.HarnessError != nil && saysCrossDevice(*r.HarnessError)
-	return isQuoted || hasEndedCampaign || isLogged && r.Verdict != metrics.Fail
+	isLoggedWithoutFailure := isLogged && r.Verdict != metrics.Fail
+	return isQuoted || hasEndedCampaign || isLoggedWithoutFailure
 }
 
 // tmpNotes names the remedy for a cycle that did not pass, if a refused rename may be its cause. The argument tmp is from blockingTmp.
 func tmpNotes(tmp *privatetmp.Dir, isLogged bool) []string {
 	switch {
-	case tmp != nil && (isLogged || tmp.WasUsed()):
+	case tmp != nil && isLogged, tmp != nil && tmp.WasUsed():
 		return []string{tmpHint}
 	case isLogged:
 		return []string{tmpOtherDisk}

@@ -108,7 +108,10 @@ func (w *warmer) firstWrite(ctx context.Context, space string, writeTimeout, tim
 // findWriters finds the nodes that accept changes, if clients use no leader. Others may be read-only replicas.
 func (w *warmer) findWriters(ctx context.Context, space string) {
 	leader, err := w.plan.server.Leader(ctx, w.nodes.configs())
-	if err != nil || leader != cluster.AnyNode && w.plan.roles.Of(leader).Serves {
+	if err != nil {
+		return
+	}
+	if leader != cluster.AnyNode && w.plan.roles.Of(leader).Serves {
 		return
 	}
 	accepts := make([]bool, w.plan.settings.Nodes)
@@ -147,12 +150,14 @@ func (w *warmer) acceptsWrites(ctx context.Context, n cluster.NodeConfig, space 
 		defer cancel()
 		began := time.Now()
 		result := w.load.workload.WarmUp(limited, n, space, n.Index*maxWarmupTries+try)
-		if time.Since(began) > promptResponse && (try == 1 || !isRefusal(result)) {
+		isLaterRefusal := try != 1 && isRefusal(result)
+		if time.Since(began) > promptResponse && !isLaterRefusal {
 			promptSince = time.Now()
 		}
 		accepts = result.Outcome == cluster.Acknowledged
 		failingFor := time.Since(promptSince)
-		isReadOnly := failingFor >= errorTimeout || isRefusal(result) && failingFor >= refusalTimeout
+		keepsRefusing := isRefusal(result) && failingFor >= refusalTimeout
+		isReadOnly := failingFor >= errorTimeout || keepsRefusing
 		return accepts || isReadOnly
 	})
 	return accepts
@@ -160,7 +165,8 @@ func (w *warmer) acceptsWrites(ctx context.Context, n cluster.NodeConfig, space 
 
 // isRefusal reports whether a node was reached and refused a write, or a later step of an operation.
 func isRefusal(r cluster.WriteResult) bool {
-	return (r.Outcome == cluster.Refused || r.Mismatch) && r.Code != 0
+	isRejected := r.Outcome == cluster.Refused || r.Mismatch
+	return isRejected && r.Code != 0
 }
 
 // awaitVisible waits until every node shows the warm-up write. A node that never does is

@@ -19,7 +19,7 @@ const minWorkPause = 20 * time.Millisecond
 // workChecker waits between faults for the invariants that hold eventually. Only they show that a worker works: its queue acknowledges
 // jobs without it.
 //
-// Such an invariant is promised only after the load. "No job waits" may never hold while jobs arrive, and "no order is half done" needs
+// Such an invariant is guaranteed only after the load. "No job waits" may never hold while jobs arrive, and "no order is half done" needs
 // the retries of the clients. So the clients pause, and the limit counts from their last response.
 type workChecker struct {
 	plan     *plan
@@ -42,14 +42,17 @@ type pendingInvariant struct {
 	last        history.Evaluation
 }
 
-// applies is false for a workload whose last requests must wait for the end of the cycle, such as those that drain a queue.
+// applies reports whether the cycle can wait for the workers between its faults. It cannot if the last requests of the workload must
+// wait for the end of the cycle, such as those that drain a queue.
 func (w *workChecker) applies() bool {
 	workload := w.load.workload
-	canPause := workload.Background == nil && (workload.Finish == nil || w.plan.workload.Family == history.Applications)
+	canCheckBeforeFinish := workload.Finish == nil || w.plan.workload.Family == history.Applications
+	canPause := workload.Background == nil && canCheckBeforeFinish
 	hasFaults := len(w.plan.schedule.Faults()) > 0 && w.plan.schedule.CrashPoints == 0
 	hasInvariants := w.audit.auditor != nil && slices.ContainsFunc(w.audit.auditor.Invariants(), holdsEventually)
 	isSurvey := w.plan.observes == profile.Operations
-	return canPause && (hasFaults || isSurvey) && hasInvariants && w.liveness.monitor != nil
+	needsCheck := hasFaults || isSurvey
+	return canPause && needsCheck && hasInvariants && w.liveness.monitor != nil
 }
 
 // awaitWarmUp keeps the first fault from meeting a worker that is still starting. One without a port counts as ready at once, so it
@@ -95,7 +98,8 @@ func (w *workChecker) pending(hasLoadBegun bool) (all []*pendingInvariant) {
 			}
 			hasHeld := slices.ContainsFunc(v.Evaluations, func(e history.Evaluation) bool { return e.Holds })
 			for _, node := range w.audit.nodesOf(v) {
-				all = append(all, &pendingInvariant{Invariant: v, index: i, node: node, isJudged: v.Each != "" || hasHeld && !hasDrivers})
+				mustHoldAgain := hasHeld && !hasDrivers
+				all = append(all, &pendingInvariant{Invariant: v, index: i, node: node, isJudged: v.Each != "" || mustHoldAgain})
 			}
 		}
 	})
