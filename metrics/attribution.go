@@ -8,28 +8,33 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// Attribution says which faults a failure needs, or else which ones came before it.
+// Attribution is the cause of a failure. If Shown is set, it names the faults that are enough for the failure. Otherwise it only names
+// the faults that came before it.
 type Attribution struct {
 	Faults []string `json:"faults,omitempty"` // kinds, in the order in which they began
-	// Names has one text for each fault. Faults also counts how one ends its node: "crash_at" here is "crash_at" and "kill" there.
+	// Names has one name for each fault, for people. Faults also lists how a fault ends its node. For example, Names may be
+	// ["crash_at"] while Faults is ["crash_at", "kill"].
 	Names  []string `json:"names,omitempty"`
-	Points []string `json:"points,omitempty"` // where they have held a thread
+	Points []string `json:"points,omitempty"` // the places at which the faults have held a thread
 	// Shown means that the failure has happened with only these faults. Otherwise, any of them may be harmless.
 	Shown bool `json:"shown"`
-	// Harshness grows from 0, for faults that end no process, over a stop, a kill and a power cut, to a fault of the disk.
+	// Harshness ranks the worst of the faults. It is 0 if none ends a process. A stop, a kill, a power cut and a fault of the
+	// disk follow, in that order.
 	Harshness int `json:"harshness"`
-	// Disk is the Scope.Disk that a loss needs, or "unknown".
+	// Disk is the state of the disk that a loss needs, as in Scope.Disk. It is "unknown" if the suspected faults differ in that,
+	// and no trial has decided between them.
 	Disk string `json:"disk,omitempty"`
 
 	// Of the smallest case that has failed, if trials have run:
 	Schedule string `json:"schedule,omitempty"`
 	Mildest  bool   `json:"mildest,omitempty"` // its milder forms have run without the failure
-	Folder   string `json:"folder,omitempty"`  // has its cycle, within the folder of the campaign
+	Folder   string `json:"folder,omitempty"`  // holds its cycle; relative to the folder of the campaign
 }
 
 const unknownDisk = "unknown"
 
-// diskOf returns the harm to the disk that is to blame. Summaries of earlier releases have only a scope.
+// diskOf returns the state of the disk that the failure needs. Summaries of earlier releases have no Disk, so it falls back to the
+// scope.
 func (a Attribution) diskOf(s Scope) string { return cmp.Or(a.Disk, s.Disk) }
 
 func (a Attribution) heading(s Scope, title string) string {
@@ -37,10 +42,12 @@ func (a Attribution) heading(s Scope, title string) string {
 	return s.Heading(title)
 }
 
-// Headline is Heading without a harm to the disk that the failure may not need.
+// Headline returns the title with its scope, such as "Acknowledged writes are lost (at a power cut)". Unlike Scope.Heading, it leaves
+// out the power cut or the disk fault if a milder fault has caused the loss too, or another suspected fault may have.
 func (f Failure) Headline() string { return f.Cause.heading(f.Scope, f.Title) }
 
-// Headline is Heading without a harm to the disk that the failure may not need.
+// Headline returns the title with its scope, such as "Acknowledged writes are lost (at a power cut)". Unlike Scope.Heading, it leaves
+// out the power cut or the disk fault if a milder fault has caused the loss too, or another suspected fault may have.
 func (s Symptom) Headline() string { return s.Cause.heading(s.Scope, s.Title) }
 
 // Diagnosis is the result of the trials for one failure. It holds for all cycles of a campaign that have its schedule.
@@ -52,25 +59,29 @@ type Diagnosis struct {
 	Signature Signature `json:"signature"`
 	Scope
 
-	// Cases has the failure as its trials have shown it. The first has a part of the schedule's own faults, and the others milder ones.
+	// Cases has the symptom of each case that has failed, the mildest last. The first case has some or all of the schedule's own
+	// faults. Each later one has milder faults.
 	Cases []Symptom `json:"cases,omitempty"`
 	Hint  string    `json:"hint,omitempty"` // as in Finding, of the last case
-	// Known accepts the failure, because the other faults of the schedule do not cause it.
+	// Known is the entry that accepts the failure. In trials, the schedule has passed without the faults that the entry names.
 	Known *KnownFailure `json:"known,omitempty"`
 
-	// Narrowing replaces all other fields but the signature. It holds for all schedules.
+	// If Narrowing is set, the only other field in use is Signature, and the diagnosis holds for all schedules.
 	Narrowing *Narrowing `json:"narrowing,omitempty"`
 }
 
-// isAbout takes a symptom as it is stored. Tracing it to a request may have changed its scope since.
+// isAbout reports whether the diagnosis belongs to a stored symptom. A symptom with candidates may have been traced to a request since
+// it was stored. That changes its scope, so a diagnosis with a request matches it in any scope.
 func (d Diagnosis) isAbout(s Symptom) bool {
 	if d.Narrowing != nil {
 		return s.Signature.WithAnyMessage() == d.Signature
 	}
-	return s.Signature == d.Signature && (s.Overlaps(d.Scope) || len(s.Candidates) > 0 && d.Request != "")
+	mayBeTracedSince := len(s.Candidates) > 0 && d.Request != ""
+	fitsScope := s.Overlaps(d.Scope) || mayBeTracedSince
+	return s.Signature == d.Signature && fitsScope
 }
 
-// diagnosisOf returns the zero value if no trial has run.
+// diagnosisOf returns the result of the trials for a symptom, or the zero value if none has run.
 func diagnosisOf(r Record, s Symptom) Diagnosis {
 	for _, d := range r.Diagnoses {
 		if d.Narrowing == nil && d.Signature == s.Signature && d.Operation == s.Operation && d.Request == s.Request {
@@ -80,7 +91,8 @@ func diagnosisOf(r Record, s Symptom) Diagnosis {
 	return Diagnosis{}
 }
 
-// attributed gives a symptom its Cause, and removes the blame that neither a trial nor the cycle itself supports.
+// attributed returns a symptom with its Cause. If trials have run, the smallest case that has failed supplies the title, the cause,
+// the request and the role. The unsynced files in PowerCut stay only if that case blames them too.
 func attributed(r Record, s Symptom) Symptom {
 	cases := diagnosisOf(r, s).Cases
 	if len(cases) == 0 {
@@ -105,7 +117,8 @@ func attributed(r Record, s Symptom) Symptom {
 	return s
 }
 
-// tracedIn returns the interruption that a trial has shown. It keeps the steps of the cycle itself, because its story shows them.
+// tracedIn returns the interruption that a trial has shown, or nil. The fault, the key and the steps belong to one cycle, so it drops
+// those of the trial. It takes them from the cycle's own symptom if that has the same request, because reports show that cycle.
 func tracedIn(own, trial Symptom) *Interruption {
 	if trial.Interruption == nil {
 		return nil
@@ -122,13 +135,15 @@ func tracedIn(own, trial Symptom) *Interruption {
 	return &i
 }
 
-// lacksLinkToDisk reports whether only the order of events links a failure to unsynced files. A double charge after a power cut needs
-// just a lost response, for example.
+// lacksLinkToDisk reports whether nothing shows that unsynced files have caused a failure, except that it came after a power cut. For
+// example, a double charge after a power cut may need only a lost response.
 func (s Symptom) lacksLinkToDisk() bool {
 	isUnspecific := s.Checker == RecoveryTimeCheck || s.isOfInvariant()
 	return isUnspecific && s.Disk == "" && s.Message == "" && !s.Cause.Mildest
 }
 
+// attributedWithoutTrial returns a symptom whose Cause lists the faults before it. The cause can count as shown only if these are all
+// of one kind, and no earlier cycle has run on the cluster.
 func attributedWithoutTrial(r Record, s Symptom) Symptom {
 	faults := faultsBefore(r, s)
 	s.Cause = Attribution{Points: heldPoints(faults), Harshness: int(harshness.Of(faults...)), Disk: s.Disk}
@@ -136,7 +151,9 @@ func attributedWithoutTrial(r Record, s Symptom) Symptom {
 		s.Cause.Faults = withNew(s.Cause.Faults, KindsIn(w.Fault)...)
 		s.Cause.Names = withNew(s.Cause.Names, nameOf(w.Fault))
 	}
-	mayHaveUnseenEffect := len(faults) == 0 && (s.Suspects == nil || slices.ContainsFunc(r.FaultWindows, s.follows))
+	// A fault that has shown no effect may still have had one.
+	mayFollowFault := s.Suspects == nil || slices.ContainsFunc(r.FaultWindows, s.follows)
+	mayHaveUnseenEffect := len(faults) == 0 && mayFollowFault
 	s.Cause.Shown = areOfOneKind(faults) && len(r.PrecededBy) == 0 && !mayHaveUnseenEffect
 	if s.Suspects == nil || r.Purpose == ForTrial {
 		return s
@@ -151,7 +168,8 @@ func attributedWithoutTrial(r Record, s Symptom) Symptom {
 	return s
 }
 
-// smallerTrial returns Failure.Trial.
+// smallerTrial returns the symptom of the smallest case, for Failure.Trial. It returns nil if no cycle of that case is stored, or if
+// the case has the same faults as the record.
 func smallerTrial(r Record, s Symptom) *Symptom {
 	cases := diagnosisOf(r, s).Cases
 	if len(cases) == 0 || s.Cause.Folder == "" {
@@ -171,7 +189,7 @@ func smallerTrial(r Record, s Symptom) *Symptom {
 	return &trial
 }
 
-// disksOf returns the different values of Scope.Disk that some faults would have alone.
+// disksOf returns the distinct values of Scope.Disk that the faults would cause, each on its own.
 func disksOf(faults []history.FaultWindow) (disks []string) {
 	for _, w := range faults {
 		disks = withNew(disks, diskAfter(w))
@@ -179,7 +197,8 @@ func disksOf(faults []history.FaultWindow) (disks []string) {
 	return disks
 }
 
-// hintOf returns the hint of a finding, or that of the smallest case with its failure.
+// hintOf returns the hint for a finding. If trials have diagnosed its failure, that is the hint of the smallest case. A finding that
+// only follows from such a failure gets none.
 func hintOf(r Record, f Finding) string {
 	for _, d := range r.Diagnoses {
 		if len(d.Cases) > 0 && d.Cases[0].Checker == f.Checker {

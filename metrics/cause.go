@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Causes orders what did not pass for a reader: each cause first, and then what follows from it.
+// Causes groups the checks that did not pass, so that a report can show each cause once, with the checks that follow from it.
 type Causes[T any] struct {
 	Causes    []Cause[T] // those that decide the verdict come first
 	Undecided []string   // other checkers that were inconclusive
@@ -34,6 +34,8 @@ func (f FaultSummary) Causes() Causes[CheckSummary] {
 	})
 }
 
+// groupByCause sorts checks with compareCauses. A check follows an earlier one that has failed for some of the same keys, in the same
+// cycles. Otherwise it is a cause of its own. Inconclusive checks after the first cause are only listed as undecided.
 func groupByCause[T any](checks []T, finding func(T) Finding, inSameCycles func(cause, other T) bool) Causes[T] {
 	checks = slices.Clone(checks)
 	slices.SortStableFunc(checks, func(a, b T) int { return compareCauses(finding(a), finding(b)) })

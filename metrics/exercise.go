@@ -29,7 +29,7 @@ func exercise(isTested, wasPossible bool) Exercise {
 	return Untested
 }
 
-// GuaranteeSummary says how often a campaign tested a promised guarantee.
+// GuaranteeSummary says how often a campaign tested a stated guarantee.
 type GuaranteeSummary struct {
 	Guarantee string `json:"guarantee"`
 	Exercised int    `json:"exercised"` // cycles
@@ -67,7 +67,7 @@ func (c *guaranteeCounter) add(r Record) {
 	}
 }
 
-// hadEvent reports whether a failed cycle would certainly have exercised a promise had it passed. A broken promise always counts as
+// hadEvent reports whether a failed cycle would certainly have exercised a guarantee had it passed. A broken one always counts as
 // exercised, even if no passing cycle can test it: a loss also breaks converges on a single node.
 func hadEvent(r Record, name string) bool {
 	if name == durable {
@@ -106,7 +106,7 @@ func (c guaranteeCounter) summarize(s *Summary, waived []string) {
 	}
 }
 
-// DescribeExercised says in how many cycles each promised guarantee was exercised. It returns "" if that is unknown.
+// DescribeExercised says in how many cycles each stated guarantee was exercised. It returns "" if that is unknown.
 func (s Summary) DescribeExercised() string {
 	var exercised, others []string
 	for _, g := range s.Guarantees {

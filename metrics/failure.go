@@ -36,7 +36,7 @@ type Failure struct {
 	Excerpt   string   `json:"excerpt,omitempty"` // of a long chain: its last rounds before the symptom
 	Reason    string   `json:"reason"`
 	Keys      []string `json:"keys,omitempty"`      // as in Finding
-	Key       string   `json:"key,omitempty"`       // that shows it, if the cycle has a clearer failure
+	Key       string   `json:"key,omitempty"`       // a key that shows this failure, if the cycle's first key would show another one
 	Following []string `json:"following,omitempty"` // the checkers of its consequences
 	Points    []string `json:"points,omitempty"`    // as in FaultSummary
 
@@ -73,7 +73,7 @@ type failureExample struct {
 	Failure
 	finding    Finding
 	harshness  harshness.Level
-	complexity []int
+	complexity []int // compared element by element; the lowest becomes the example of its failure
 }
 
 // failureCounter summarizes the findings that decided the verdicts of cycles, in any order.
@@ -117,7 +117,8 @@ func (c *failureCounter) add(r Record) {
 	}
 }
 
-// newFailureExample takes the position of a cause among those of its cycle. Only a failure has a symptom.
+// newFailureExample returns a cycle as a candidate for the example of a failure. The position is that of the finding among the causes
+// of its cycle. The symptom is zero unless the cycle has failed.
 func newFailureExample(r Record, f Finding, s Symptom, position int) failureExample {
 	faults := effectsBefore(r, s)
 	level := harshness.Of(faults...)
@@ -126,8 +127,11 @@ func newFailureExample(r Record, f Finding, s Symptom, position int) failureExam
 	}
 	isTried := s.Cause.Shown && s.Cause.Schedule != ""
 	isAmbiguous := !s.Cause.Shown && !areOfOneKind(faults)
-	isUntraced := s.Interruption == nil || len(s.Interruption.Steps) == 0 && !isTried
-	isExact := len(faults) > 0 && faults[len(faults)-1].Point != "" && (len(faults) == 1 || s.SeenMS > 0)
+	hasSteps := s.Interruption != nil && len(s.Interruption.Steps) > 0
+	isTracedByTrial := s.Interruption != nil && isTried
+	isUntraced := !hasSteps && !isTracedByTrial
+	isLastFaultKnown := len(faults) == 1 || s.SeenMS > 0
+	isExact := len(faults) > 0 && faults[len(faults)-1].Point != "" && isLastFaultKnown
 	e := failureExample{
 		Failure: Failure{
 			Title: s.Title, Signature: s.Signature, Scope: s.Scope, PowerCut: s.PowerCut, Stall: s.Stall, Cause: s.Cause,
@@ -179,8 +183,9 @@ func (c *failureCounter) sorted() (all []Failure) {
 	return all
 }
 
-// joined counts a failure with a like one whose scope is clearer. Its writes may be neither clearly old nor the newest, its faults may
-// have hit several roles, or its request may have fewer masks.
+// joined merges each failure into one that differs only by a more exact scope. For example, a loss of writes of unknown age counts as
+// the loss of the newest writes, if the campaign has that. The same holds for an unknown role, and for a request that another one
+// covers with a mask, such as "GET /orders/7" and "GET /orders/*".
 func (c *failureCounter) joined() *failureCounter {
 	joined := &failureCounter{counts: maps.Clone(c.counts), simplest: maps.Clone(c.simplest)}
 	clearestFirst := slices.SortedFunc(maps.Keys(c.simplest), func(a, b failureKey) int {
@@ -203,6 +208,7 @@ func (c *failureCounter) joined() *failureCounter {
 	return joined
 }
 
+// clarity is higher for the scope that stands for others in joined: it has an age of writes, a role, or more masks in its request.
 func (s Scope) clarity() int {
 	return countIf(s.Writes != "") + countIf(s.Role != "") + strings.Count(s.Request, "*")
 }
@@ -217,7 +223,8 @@ func (k failureKey) standsFor(other failureKey) bool {
 	return k == other
 }
 
-// clearest returns the clearest finding of all failures with the signature of one, so that the mildest of them comes first.
+// clearest returns the clearest finding among all failures with the signature of the given one. These then sort alike, and stay
+// together, the mildest first.
 func (c *failureCounter) clearest(of failureKey) Finding {
 	best := c.simplest[of].finding
 	for key, e := range c.simplest {

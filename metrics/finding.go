@@ -94,6 +94,9 @@ func HasHostError(findings []Finding) bool {
 }
 
 // Failures returns the distinct failures of a cycle, the clearest first. It returns none unless the cycle failed.
+//
+// It starts from the stored Symptoms, and applies the Diagnoses of the record. These can trace a symptom to a request, and so change
+// its title. Each result also gets its Cause. The package comment shows all steps, with examples.
 func (r Record) Failures() []Symptom {
 	if r.Verdict != Fail {
 		return nil
@@ -119,7 +122,8 @@ func (r Record) Failures() []Symptom {
 func (r Record) WithDiagnoses(all []Diagnosis) Record {
 	r.Diagnoses = nil
 	for _, d := range slices.Backward(all) {
-		if d.Schedule != r.FaultSpec && d.Narrowing == nil || !slices.ContainsFunc(r.Symptoms, d.isAbout) {
+		isOfOtherSchedule := d.Schedule != r.FaultSpec && d.Narrowing == nil // a narrowing holds for all schedules
+		if isOfOtherSchedule || !slices.ContainsFunc(r.Symptoms, d.isAbout) {
 			continue
 		}
 		r.Diagnoses = append(r.Diagnoses, d)

@@ -66,7 +66,9 @@ func (i Interruption) String() string {
 	return strings.TrimSpace(before + " " + i.Request + " " + after)
 }
 
-// interruptedBy returns a symptom that has been traced to a request.
+// interruptedBy returns the symptom as traced to a request. The title gains the request and its outcome, as in "... if the response to
+// api → db: COMMIT is lost". For an invariant, the title then begins with the operation, if that is known. The signature stays. The
+// request explains the failure, so the symptom no longer blames a role or a disk.
 func (s Symptom) interruptedBy(i Interruption) Symptom {
 	s.Interruption = &i
 	s.Candidates = nil

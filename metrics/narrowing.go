@@ -16,7 +16,7 @@ import (
 type Narrowing struct {
 	Guilty   []Interruption `json:"guilty,omitempty"`   // each has been enough for the signature
 	Harmless []string       `json:"harmless,omitempty"` // requests that were lost, and so were their responses, without it
-	// Calm has the Controls that have passed with no request in flight.
+	// Calm has the names of the Controls that have passed.
 	Calm []string `json:"calm,omitempty"`
 	// Known has the campaign's entries for requests. They may match a cycle only now.
 	Known []KnownFailure `json:"known,omitempty"`

@@ -51,7 +51,7 @@ func promises(g history.Guarantees) []promise {
 	}
 }
 
-// remedy returns the remedy of a promise, or "" for another name.
+// remedy returns the remedy of a guarantee, or "" for another name.
 func remedy(guarantee string) string {
 	for _, p := range promises(history.Guarantees{}) {
 		if p.name == guarantee {
@@ -61,7 +61,7 @@ func remedy(guarantee string) string {
 	return ""
 }
 
-// exercises returns how a cycle tested each guarantee that its system promises.
+// exercises returns how a cycle tested each guarantee that its system states.
 func exercises(m *model.Model, findings []Finding) map[string]Exercise {
 	e := evidence{model.Events{Model: m}, findings}
 	all := map[string]Exercise{}
@@ -171,7 +171,7 @@ func (e evidence) returnedBehind(name string) Exercise {
 func (e evidence) replacedNode(string) Exercise {
 	isTested, wasPossible := e.model.Failover()
 	hasFailed := wasPossible && e.has(func(f Finding) bool { return f.Checker == RecoveryTimeCheck && f.Verdict == Fail })
-	// Any list of --guarantees implies failover, so the gap is only listed for a service that promises nothing about crashes.
+	// Any list of --guarantees implies failover, so the gap is only listed for a service that guarantees nothing about crashes.
 	g := e.model.Expectations.Guarantees
 	isRequired := g.Durable || g.CatchesUp
 	return exercise(isTested || hasFailed, isRequired && (wasPossible || e.searchCanRemoveLeader()))

@@ -84,7 +84,7 @@ type Record struct {
 
 	Probes       *WriteCount           `json:"probes,omitempty"` // writes beyond the planned ones; nil if clients sent none
 	WritesByNode map[string]WriteCount `json:"writes_by_node"`   // planned ones and probes
-	Guarantees   map[string]Exercise   `json:"guarantees"`       // the promised ones
+	Guarantees   map[string]Exercise   `json:"guarantees"`       // those that the system states
 	Liveness     *Liveness             `json:"liveness,omitempty"`
 	Notes        []string              `json:"notes,omitempty"`      // about the way in which the cycle ran, for the summary
 	WrittenBy    string                `json:"written_by,omitempty"` // the build that ran the cycle

@@ -92,7 +92,7 @@ func addRepetitions(s *Summary, facts CampaignInfo, hasDiskFaults bool) {
 		s.Replay.Outcome = Unproven
 		s.Replay.Reason = "no cycle failed, but " + doubt
 	}
-	s.Notes = nil // they are about promises that a whole campaign should test
+	s.Notes = nil // they are about guarantees that a whole campaign should test
 	s.NotesByKind = nil
 	if s.Replay.Outcome == Fixed || s.Replay.Outcome == Unchanged {
 		s.Verdict = Pass

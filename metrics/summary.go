@@ -37,7 +37,7 @@ type Summary struct {
 	// Subjects has the parts of those Reasons that are about a fault or a gate.
 	Subjects []Reason `json:"reason_subjects,omitempty"`
 
-	Guarantees []GuaranteeSummary `json:"guarantees,omitempty"` // the promised ones, by name
+	Guarantees []GuaranteeSummary `json:"guarantees,omitempty"` // those that the system states, by name
 	Notes      []string           `json:"notes,omitempty"`      // what the campaign did not test, and statements that would explain a failure
 	Excused    map[string]int     `json:"excused,omitempty"`    // by Excuse.What
 	Search     *SearchSummary     `json:"search,omitempty"`     // nil if the schedules were named

@@ -27,7 +27,7 @@ type CampaignInfo struct {
 	Weakness    string   // a guarantee that the system does not claim; empty if there is none
 	Offered     []string // the faults that a search draws from
 	Without     []string // the kinds that the user has left out of it
-	Waived      []string // the promises that it need not test without them
+	Waived      []string // the guarantees that it need not test without them
 	Trusted     []string // the roles whose files and functions it leaves alone
 	Known       []KnownFailure
 

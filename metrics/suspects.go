@@ -9,8 +9,11 @@ import (
 	"chaosctl/metrics/internal/model"
 )
 
-// findSuspects returns Symptom.Suspects: the faults since the nodes last settled without the symptom, and those that met its lost writes.
-// It leaves out those that a chain has cleared.
+// findSuspects returns the positions of the faults that may have caused a symptom on their own, for Symptom.Suspects. They are the
+// faults since the nodes last settled without the symptom, and those in nearLoss, which were active around its lost writes.
+//
+// A chain clears a fault if the invariants still hold after its round. Cleared faults are no suspects, unless all faults before the
+// symptom are cleared.
 func findSuspects(m *model.Model, s Symptom, nearLoss []history.FaultWindow) []int {
 	lastRound := 0
 	areAllCleared := true // then the damage has taken longer to show
@@ -26,19 +29,22 @@ func findSuspects(m *model.Model, s Symptom, nearLoss []history.FaultWindow) []i
 			return other.ID == w.ID && other.InjectStarted == w.InjectStarted
 		}
 		isRecent := hasActed(w) && s.follows(w) && w.Settlings == lastRound
-		if (isRecent || slices.ContainsFunc(nearLoss, isSame)) && (!w.Cleared || areAllCleared) {
+		isClose := isRecent || slices.ContainsFunc(nearLoss, isSame)
+		isRuledOut := w.Cleared && !areAllCleared
+		if isClose && !isRuledOut {
 			suspects = append(suspects, i)
 		}
 	}
 	return suspects
 }
 
-// follows reports whether a fault had begun when the symptom was seen.
+// follows reports whether a fault had begun when the symptom was seen. If that time is unknown, any fault that has begun counts.
 func (s Symptom) follows(w history.FaultWindow) bool {
-	return w.InjectStarted != history.Never && (s.SeenMS == 0 || Milliseconds(w.InjectStarted) <= s.SeenMS)
+	mayBeEarlier := s.SeenMS == 0 || Milliseconds(w.InjectStarted) <= s.SeenMS
+	return w.InjectStarted != history.Never && mayBeEarlier
 }
 
-// hasActed also counts a fault that has ended its nodes without the effect that it aimed at.
+// hasActed reports whether a fault had its effect, or has at least ended its nodes.
 func hasActed(w history.FaultWindow) bool { return w.Effective || harshness.EndsNodes(w) }
 
 func suspectsOf(r Record, s Symptom) []history.FaultWindow {
@@ -51,11 +57,13 @@ func faultsBefore(r Record, s Symptom) []history.FaultWindow {
 		return effectsBefore(r, s)
 	}
 	return performed(r.FaultWindows, func(i int) bool {
-		return hasActed(r.FaultWindows[i]) && s.follows(r.FaultWindows[i]) || slices.Contains(s.Suspects, i)
+		hasActedBefore := hasActed(r.FaultWindows[i]) && s.follows(r.FaultWindows[i])
+		return hasActedBefore || slices.Contains(s.Suspects, i)
 	})
 }
 
-// performed returns the faults at some positions, in the order of time. One that has only ended its nodes gets the name of that end.
+// performed returns the selected faults, ordered by their start. A fault that has missed its aim but has still ended its nodes is
+// renamed to that ending, such as "kill".
 func performed(all []history.FaultWindow, isSelected func(position int) bool) (faults []history.FaultWindow) {
 	for i, w := range all {
 		if !isSelected(i) {
@@ -71,7 +79,7 @@ func performed(all []history.FaultWindow, isSelected func(position int) bool) (f
 	return faults
 }
 
-// kindsOf returns all kinds by which an entry can name some faults.
+// kindsOf returns all kinds by which an entry for a known failure can name some faults.
 func kindsOf(faults ...history.FaultWindow) (kinds []string) {
 	for _, w := range faults {
 		kinds = withNew(kinds, append(KindsIn(w.Fault), harshness.Of(w).Ending())...)

@@ -68,7 +68,8 @@ type Symptom struct {
 	Met []string `json:"met,omitempty"`
 	// Awaited has the requests for whose responses a role that hangs still waits, if none is shown to be guilty.
 	Awaited []string `json:"awaited,omitempty"`
-	// IsUnlinked means that its only faults have aimed at that request, but some of its failed operations have no link to it.
+	// IsUnlinked means that its only suspect has aimed at the request of Interruption, but the history does not link all failed
+	// operations to that request.
 	IsUnlinked bool `json:"unlinked,omitempty"`
 
 	// Suspects has the positions in Record.FaultWindows of the faults that may have caused it alone. Records of earlier releases have nil.
@@ -76,14 +77,18 @@ type Symptom struct {
 	// Cause is set by Record.Failures.
 	Cause Attribution `json:"cause,omitzero"`
 
-	// Former is the signature that releases gave it, if that differs: it had the name of a checkout, or the message of another operation.
-	// Known entries and reproducers with it still match.
+	// Former is the signature that earlier releases gave it, if that differs. That one had the name of a checkout, or the message of
+	// another operation. Known entries and reproducers with it still match.
 	Former Signature `json:"former_signature,omitempty"`
-	// Absorbed has the signatures that releases gave to its consequences. Their reproducers still recognize it.
+	// Absorbed has the signatures that earlier releases gave to its consequences. Their reproducers still recognize it.
 	Absorbed []Signature `json:"absorbed_signatures,omitempty"`
 }
 
-// symptomsOf derives the failures of a cycle from its history, and the findings that failed it.
+// symptomsOf derives the failures of a cycle from its history, and from the findings that failed it. Each gets its signature and its
+// first title here. The package comment shows the later steps.
+//
+// Crashes come first, then outages, then the other findings, because an earlier symptom can explain a later one. Each symptom then
+// gets its suspected faults and its scope. Last, consequences are merged into their causes, and the rest is traced to requests.
 func symptomsOf(m *model.Model, deciding []Finding) []Symptom {
 	var all symptoms
 	crashes := crashesOf(m, deciding)
@@ -104,10 +109,10 @@ func symptomsOf(m *model.Model, deciding []Finding) []Symptom {
 	return split.sorted(deciding)
 }
 
-// symptomKind is the part of a failure's names that does not come from the service.
+// symptomKind is the start of a failure's signature and title, before any message of the service.
 type symptomKind struct{ signature, title string }
 
-// symptom takes a normalized message, which may be empty.
+// symptom returns a symptom of the kind. It appends text, a normalized message of the service, to the signature and the title.
 func (k symptomKind) symptom(checker, text string) Symptom {
 	s := Symptom{Signature: Signature(k.signature), Title: k.title, Message: text, Checker: checker}
 	if text != "" {
@@ -116,12 +121,13 @@ func (k symptomKind) symptom(checker, text string) Symptom {
 	return s
 }
 
+// extend appends a detail to both the signature and the title.
 func (s *Symptom) extend(detail string) {
 	s.Signature += Signature(detail)
 	s.Title += detail
 }
 
-// formerly returns the symptom with the signature that releases gave it.
+// formerly returns the symptom with the signature that earlier releases gave it in Former, if that differs.
 func (s Symptom) formerly(released Signature) Symptom {
 	if released != s.Signature {
 		s.Former = released
@@ -165,7 +171,8 @@ func (all *symptoms) add(s Symptom) {
 	}
 	same.absorb(s)
 	same.IsUnlinked = same.IsUnlinked || s.IsUnlinked
-	if s.SeenMS > 0 && (same.SeenMS == 0 || s.SeenMS < same.SeenMS) {
+	isEarlier := same.SeenMS == 0 || s.SeenMS < same.SeenMS
+	if s.SeenMS > 0 && isEarlier {
 		same.SeenMS = s.SeenMS
 	}
 }

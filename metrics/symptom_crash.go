@@ -47,7 +47,8 @@ func (c *crash) mayLackPeers() bool {
 	return c.checkers[0] != crashLogCheck && message.IsAboutPeers(c.Message)
 }
 
-// symptom gives a crash the same signature whether or not the node was ready, because that may be a race.
+// symptom names a crash by its kind, its message and its function. A crash during the start gets another title, but the same signature
+// as a later one, because a race may decide whether the node was ready.
 func (c *crash) symptom() Symptom {
 	k := symptomKind{"crash", "A node crashes"}
 	text := message.Normalize(c.Message)
@@ -188,7 +189,8 @@ func crashesOf(m *model.Model, deciding []Finding) crashes {
 	return all
 }
 
-// giveUpMS is how far apart nodes may end that have waited for each other.
+// giveUpMS allows for nodes that wait for each other and give up at about the same time. A crash can explain one that was seen up to
+// this much earlier.
 const giveUpMS = 1000
 
 // addCrashes adds the broken assertions, the crashes and the failed starts.
@@ -202,15 +204,17 @@ func (all *symptoms) addCrashes(m *model.Model, deciding []Finding, crashes cras
 		c.Message = message.WithoutCheckout(c.Message, m.Checkout)
 		s := c.symptom().formerly(released)
 		c.listedAs = all.addUnder(s, func(cause Symptom) bool {
-			if slices.Contains(asserted[c.node], cause.Signature) && (s.Message == "" || strings.Contains(s.Message, cause.Message)) {
+			fitsMessage := s.Message == "" || strings.Contains(s.Message, cause.Message)
+			if slices.Contains(asserted[c.node], cause.Signature) && fitsMessage {
 				return true
 			}
-			return c.mayLackPeers() && isNodeDown(cause) && (s.SeenMS == 0 || cause.SeenMS <= s.SeenMS+giveUpMS)
+			mayBeEarlier := s.SeenMS == 0 || cause.SeenMS <= s.SeenMS+giveUpMS
+			return c.mayLackPeers() && isNodeDown(cause) && mayBeEarlier
 		})
 	}
 }
 
-// addAssertions returns the signatures by node.
+// addAssertions adds a symptom for each broken assertion, and returns their signatures by node.
 func (all *symptoms) addAssertions(m *model.Model) map[int][]Signature {
 	asserted := map[int][]Signature{}
 	for _, n := range m.Assertions {

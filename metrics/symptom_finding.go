@@ -15,7 +15,8 @@ const (
 	slowAgreement = "slow agreement"
 )
 
-// symptomKindOf names the failure of a checker that has no message of the service.
+// symptomKindOf returns the signature and the title that a checker has given its finding. If the finding has none, as in records of
+// earlier releases, it derives them from the name of the checker.
 func symptomKindOf(f Finding) symptomKind {
 	if f.Signature == "" {
 		return releasedKindOf(f)
@@ -28,7 +29,10 @@ func (f Finding) isOfDriver() bool {
 	return hasRuns && f.Guarantee == f.Checker
 }
 
-// addFindings adds the findings that no symptom covers yet.
+// addFindings adds a symptom for each finding that no symptom covers yet, or lists it under the symptom that explains it.
+//
+// A stale read or a deleted row that returns is often just the way in which a workload notices another failure. It gets the signature
+// of a divergence or a loss if the other findings or a restart point to that.
 func (all *symptoms) addFindings(deciding []Finding, faults []history.FaultWindow) {
 	deciding = slices.SortedStableFunc(slices.Values(deciding), compareCauses)
 	var found []Symptom
@@ -63,7 +67,9 @@ func (all *symptoms) addFindings(deciding []Finding, faults []history.FaultWindo
 
 func followsRestart(f Finding, faults []history.FaultWindow) bool {
 	return slices.ContainsFunc(faults, func(w history.FaultWindow) bool {
-		return w.Effective && (w.Killed || w.Restarted) && (f.SeenMS == 0 || Milliseconds(w.InjectStarted) < f.SeenMS)
+		hasEndedNodes := w.Killed || w.Restarted
+		mayBeEarlier := f.SeenMS == 0 || Milliseconds(w.InjectStarted) < f.SeenMS
+		return w.Effective && hasEndedNodes && mayBeEarlier
 	})
 }
 
@@ -78,7 +84,7 @@ func mayFollowLoss(s Symptom) bool {
 		s.Checker == "isolation" || s.Checker == "offset_conflicts"
 }
 
-// explains reports whether a symptom is a consequence of another. Only a failure of data explains one of data.
+// explains reports whether the symptom s is a consequence of cause. Only a failure of the data can explain lost or wrong data.
 func explains(cause, s Symptom, deciding []Finding) bool {
 	f := findingOf(deciding, s.Checker)
 	isOfSameKeys := slices.ContainsFunc(deciding, func(other Finding) bool { return cause.covers(other.Checker) && sharesKeys(f, other) })

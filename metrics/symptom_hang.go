@@ -46,7 +46,8 @@ func (t tracer) byWaits(awaited []*history.Request) (all []Symptom) {
 	s := t.symptom
 	hits := slices.DeleteFunc(slices.Clone(awaited), func(r *history.Request) bool { return r.Outcome == "" })
 	names := t.names(hits)
-	if (len(names) == 1 || t.emptyOnePool(names)) && len(unaimed(t.suspects)) == 0 {
+	isUnambiguous := len(names) == 1 || t.emptyOnePool(names)
+	if isUnambiguous && len(unaimed(t.suspects)) == 0 {
 		for _, name := range names {
 			hit := hits[slices.IndexFunc(hits, func(r *history.Request) bool { return t.Name(r) == name })]
 			all = append(all, s.interruptedBy(t.interruption(hit, t.taskOf(hit))))

@@ -7,7 +7,7 @@ import (
 	"chaosctl/metrics/internal/model"
 )
 
-// withoutConsequences lists a symptom under another one if only the history shows that it follows from that.
+// withoutConsequences merges each symptom into another one that leads to it. Unlike explains, it can use the history.
 func withoutConsequences(m *model.Model, all symptoms, deciding []Finding) symptoms {
 	for i := len(all) - 1; i >= 0; i-- {
 		s := all[i]

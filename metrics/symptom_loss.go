@@ -81,7 +81,8 @@ func describeDataLoss(m *model.Model, s *Symptom, deciding []Finding) {
 	}
 }
 
-// suspect adds faults to the suspects of a loss, and returns them all. The loss gets the worst that any of them did to a disk.
+// suspect adds faults to the suspects of a loss, and returns all its suspects. It sets Scope.Disk to the worst harm that one of them
+// did to a disk.
 func suspect(m *model.Model, s *Symptom, faults []history.FaultWindow) []history.FaultWindow {
 	s.Suspects = findSuspects(m, *s, faults)
 	all := performed(m.FaultWindows, func(i int) bool { return slices.Contains(s.Suspects, i) })
@@ -94,7 +95,8 @@ func suspect(m *model.Model, s *Symptom, faults []history.FaultWindow) []history
 func sparesTrustedDisk(m *model.Model, s Symptom, w history.FaultWindow) bool {
 	isOwnData := func(node int) bool {
 		role := m.Roles.Of(node)
-		return !role.Trusted && (role.HoldsData || len(m.Roles) == 0)
+		holdsData := role.HoldsData || len(m.Roles) == 0
+		return !role.Trusted && holdsData
 	}
 	isTrusted := func(node int) bool { return m.Roles.Of(node).Trusted }
 	if diskAfter(w) != PowerCutDisk || slices.ContainsFunc(w.Nodes, isOwnData) || !slices.ContainsFunc(w.Nodes, isTrusted) {
@@ -110,7 +112,7 @@ func sparesTrustedDisk(m *model.Model, s Symptom, w history.FaultWindow) bool {
 	})
 }
 
-// describeLoss names a fault only if no other kind is suspected.
+// describeLoss sets the suspects, the scope and the shape of a loss. The shape names a fault only if all suspects are of one kind.
 func describeLoss(m *model.Model, s *Symptom, loss model.Loss) {
 	last := loss.Lost[len(loss.Lost)-1]
 	keptLater := slices.DeleteFunc(slices.Clone(loss.Kept), func(op *history.Operation) bool { return op.Invoked < last.Returned })

@@ -88,7 +88,7 @@ func outagesOf(waits []model.Wait, checkout string) (outages []Symptom) {
 	return outages
 }
 
-// outageOf names an outage by the commonest error of its gravest waits.
+// outageOf names an outage by the commonest error of its waits. It prefers the waits in which the service never recovered.
 func outageOf(waits []model.Wait) Symptom {
 	lead := waits[max(0, slices.IndexFunc(waits, func(w model.Wait) bool { return !w.IsOver }))]
 	var tally message.Tally
@@ -104,8 +104,8 @@ func outageOf(waits []model.Wait) Symptom {
 	return s
 }
 
-// outageSymptom gives a late recovery the signature of none at all, because the length of a cycle decides between them. Chance decides
-// which users a fault hits, so an outage of some has that signature too.
+// outageSymptom names an outage. A late recovery gets another title than no recovery, but the same signature, because the length of
+// the cycle decides between them. So does an outage for only some users, because chance decides which users a fault hits.
 func outageSymptom(w model.Wait, problem string) Symptom {
 	k := symptomKind{"outage", "The service does not recover"}
 	switch {

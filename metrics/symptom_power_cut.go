@@ -130,7 +130,8 @@ func lostKeys(m *model.Model, loss *Loss) (keys []string) {
 func errorsOfService(m *model.Model, since time.Duration) string {
 	var texts []string
 	for _, l := range m.Output {
-		if l.Level != "" && (l.At >= since || l.At == history.Never || l.Repeats > 0) {
+		mayBeRecent := l.At >= since || l.At == history.Never || l.Repeats > 0
+		if l.Level != "" && mayBeRecent {
 			texts = append(texts, l.Line)
 		}
 	}

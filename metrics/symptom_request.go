@@ -95,12 +95,16 @@ func failedTasks(m *model.Model, s Symptom) (_ []model.Task, areKnown bool) {
 
 // roleOf returns the role whose processes or disks all suspects have hit, or "". A message of the service says more than that.
 func roleOf(m *model.Model, s Symptom, suspects []history.FaultWindow) (role string) {
-	if !m.Roles.AreDifferent() || isCrash(s) || s.Message != "" && !genericError.MatchString(s.Message) {
+	hasSpecificMessage := s.Message != "" && !genericError.MatchString(s.Message)
+	if !m.Roles.AreDifferent() || isCrash(s) || hasSpecificMessage {
 		return ""
 	}
 	for _, w := range suspects {
 		hit := rolesHitBy(w, m.Roles)
-		if len(hit) != 1 || role != "" && role != hit[0] {
+		if len(hit) != 1 {
+			return ""
+		}
+		if role != "" && role != hit[0] {
 			return ""
 		}
 		role = hit[0]
@@ -108,7 +112,8 @@ func roleOf(m *model.Model, s Symptom, suspects []history.FaultWindow) (role str
 	return role
 }
 
-// rolesHitBy returns none for a fault on links, which has two ends. Roles that can replace each other count as their group.
+// rolesHitBy returns the roles whose processes or disks a fault has hit. It returns none for a fault on links, which has two ends.
+// Roles that can replace each other count as their group.
 func rolesHitBy(w history.FaultWindow, roles history.Roles) (names []string) {
 	if !harshness.EndsNodes(w) && len(w.Stopped) == 0 && !w.DiskFailed && !w.Starved {
 		return nil
@@ -124,7 +129,9 @@ func unaimed(faults []history.FaultWindow) []history.FaultWindow {
 	return slices.DeleteFunc(slices.Clone(faults), model.IsAimed)
 }
 
-// byOperations reports false if one of the failed operations has no link to a request.
+// byOperations traces each failed operation to a request. It returns a symptom for each request that is certain, and one more with the
+// candidates of the other operations. It reports false if an operation has no link to any request, or if there are too many sets of
+// candidates.
 func (t tracer) byOperations(tasks []model.Task) (all []Symptom, areLinked bool) {
 	interrupted := t.Interrupted(t.faults)
 	isRecent := map[*history.Request]bool{}
@@ -145,10 +152,11 @@ func (t tracer) byOperations(tasks []model.Task) (all []Symptom, areLinked bool)
 		exposed, isBlind := t.exposed(task)
 		names := t.names(slices.Concat(linked, exposed))
 		hit := slices.IndexFunc(linked, func(r *history.Request) bool { return r.Outcome != "" })
+		mayBeOfOtherTask := func() bool { return len(own) == 0 && !t.isSurelyOf(linked[hit], task) }
 		switch {
 		case len(names) == 0:
 			return nil, false
-		case len(names) > 1 || hit < 0 || len(own) == 0 && !t.isSurelyOf(linked[hit], task):
+		case len(names) > 1 || hit < 0 || mayBeOfOtherTask():
 			c := Candidates{Requests: names, Own: t.names(own), Operation: t.operationOf(task), IsBlind: isBlind && len(own) == 0}
 			if len(c.Own) == 1 && len(exposed) == 0 && own[0].Outcome != "" {
 				c.Hit = new(t.interruption(own[0], task))
@@ -169,8 +177,10 @@ func (t tracer) byOperations(tasks []model.Task) (all []Symptom, areLinked bool)
 func (t tracer) isSurelyOf(hit *history.Request, task model.Task) bool {
 	w := t.faultAt(hit)
 	caller := t.m.Roles.Of(hit.From)
-	mayLoseOlder := harshness.EndsNodes(w) && (caller.HoldsData || caller.Serves)
-	return slices.Contains(t.InFlight(hit), task[len(task)-1]) || w.Alone && !mayLoseOlder
+	mayHoldOperations := caller.HoldsData || caller.Serves
+	mayLoseOlder := harshness.EndsNodes(w) && mayHoldOperations
+	isOnlyOneAffected := w.Alone && !mayLoseOlder
+	return slices.Contains(t.InFlight(hit), task[len(task)-1]) || isOnlyOneAffected
 }
 
 // preferring returns the recent requests among some, or all if there is none. A worker's request may belong to any earlier operation, so
@@ -182,8 +192,9 @@ func preferring(linked []*history.Request, isRecent map[*history.Request]bool) [
 	return linked
 }
 
-// exposed returns the changes of an operation that other faults than those at requests may have disturbed. Of an operation that had
-// its response by then, only a worker can have had work left.
+// exposed returns the requests of an operation that may have been disturbed by faults that aim at no request, such as a kill. If the
+// operation had its response before such a fault, only the requests of workers count. isBlind reports that none of these faults has
+// met the operation.
 func (t tracer) exposed(task model.Task) (all []*history.Request, isBlind bool) {
 	hasMet := false
 	for _, w := range unaimed(t.faults) {
@@ -209,7 +220,8 @@ func (t tracer) byFaults() Symptom {
 	hits := slices.DeleteFunc(slices.Clone(interrupted), func(r *history.Request) bool { return r.Outcome == "" })
 	others := unaimed(t.suspects)
 	isOfService := isCrash(s) || s.Checker == RecoveryTimeCheck || s.hasQuietRole()
-	isExact := isOfService || t.isOneRound() && !harshness.EndsNodes(t.suspects[0])
+	isSoloWithoutRestart := t.isOneRound() && !harshness.EndsNodes(t.suspects[0])
+	isExact := isOfService || isSoloWithoutRestart
 	if len(others) == 0 && len(t.names(hits)) == 1 && isExact {
 		last := hits[len(hits)-1]
 		hit := t.interruption(last, t.taskOf(last))
