@@ -71,13 +71,17 @@ func (c *comparer) count(one reproducer.Case) minimize.Trial {
 	return t
 }
 
-// hasLookedFor reports whether the checker of the failure has decided a whole cycle.
+// hasLookedFor reports whether a cycle could have shown the failure: it was not interrupted, and it has passed or the failure's
+// checker has decided it.
 func (c *comparer) hasLookedFor(r metrics.Record) bool {
 	isDecided := slices.Contains([]metrics.Verdict{metrics.Pass, metrics.Fail}, findingOf(r, c.symptom).Verdict)
-	return !r.Interrupted && (r.Verdict == metrics.Pass || isDecided && r.Verdict != metrics.Error)
+	isReliable := isDecided && r.Verdict != metrics.Error
+	isConclusive := r.Verdict == metrics.Pass || isReliable
+	return !r.Interrupted && isConclusive
 }
 
-// scope leaves out the age of writes that a power cut may have taken. They count as old if a harmless kill came in between.
+// scope returns the scope that the failure must have in a trial. After a power cut, the age of the lost writes may differ: they count
+// as old if a harmless kill came in between.
 func (c *comparer) scope() metrics.Scope {
 	scope := c.symptom.Scope
 	if scope.Disk == metrics.PowerCutDisk {

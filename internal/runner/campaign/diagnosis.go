@@ -16,14 +16,19 @@ import (
 	"chaosctl/runner/event"
 )
 
-// diagnoser runs the trials that show which faults one failure needs.
+// diagnoser runs the trials that show which faults one failure needs. A trial runs a case, which is a schedule with its settings,
+// until the failure appears or enough cycles have passed. The result is a metrics.Diagnosis, from which the failure gets its cause and
+// its final title. The comment of package metrics shows where that fits in.
+//
+// Suppose that "pause then at once power_cut" has lost writes. findCause runs each fault alone, and only the power cut fails. It then
+// runs a kill in place of the power cut. If that fails too, the cause is the kill. If it passes, the failure needs the power cut.
 type diagnoser struct {
 	*comparer
 	record    metrics.Record
 	diagnosis metrics.Diagnosis
 	suspected reproducer.Case // the fewest of the cycle's own faults that have failed so far
 
-	isNarrowed bool // suspected is a fault at a request, which a trial has put in their place
+	isNarrowed bool // suspected is instead a fault at one request, with which a trial of the narrower has failed
 }
 
 func newDiagnoser(c *comparer, record metrics.Record) *diagnoser {
@@ -40,10 +45,10 @@ func (d *diagnoser) options() minimize.Options {
 // clearingCycles is how often the other faults of a chain must pass before an entry accepts its failure.
 const clearingCycles = 3
 
-// testKnown lets an entry accept the failure if the other faults of the chain do not cause it, and its own faults do. A cycle of the
-// campaign may have shown the latter already.
+// testKnown decides whether an entry for a known failure accepts the failure of a chain that also has other faults. Two things must
+// hold. The chain passes without the faults that the entries name. And those faults cause the failure on their own, which an earlier
+// cycle may have shown already (hasAppeared).
 func (d *diagnoser) testKnown(entries []metrics.KnownFailure, hasAppeared func(metrics.KnownFailure) bool) {
-	// Each fault stands at the same position in both cases. A kill remains of a power cut, because the others may need a restart.
 	whole := d.suspected
 	whole.Before = nil
 	restarting := minimize.WithoutPowerCuts(whole, d.options().Kinds)
@@ -52,6 +57,8 @@ func (d *diagnoser) testKnown(entries []metrics.KnownFailure, hasAppeared func(m
 		kinds := d.kindsOf(f.String())
 		return slices.ContainsFunc(entries, func(k metrics.KnownFailure) bool { return sharesOne(k.Faults, kinds) && d.mayHit(f, k.Role) })
 	}
+	// Build the chain without the named faults. A named power cut first becomes a kill, because the other faults may need a restart
+	// to show their damage. That kill stays unless an entry names it too. The positions in whole and restarting are the same.
 	others := restarting.Replacing(func(position int, f fault.Fault) fault.Fault {
 		if isNamed(whole, position) {
 			return f
@@ -79,7 +86,7 @@ func (d *diagnoser) testKnown(entries []metrics.KnownFailure, hasAppeared func(m
 	}
 }
 
-// mayHit reports whether a fault aims at a role, or at its group. Each does if the name is empty.
+// mayHit reports whether a fault may hit the role or group with a name. An empty name matches every fault.
 func (d *diagnoser) mayHit(f fault.Fault, name string) bool {
 	return name == "" || slices.ContainsFunc(f.Aim(d.suspected.Nodes, 0).Among, func(node int) bool {
 		role := d.record.Roles.Of(node)
@@ -102,11 +109,18 @@ func sharesOne(a, b []string) bool {
 	return slices.ContainsFunc(a, func(name string) bool { return slices.Contains(b, name) })
 }
 
-// killsForRace is how often a kill must pass before a power cut is blamed for a failure that is no loss and has no message. Such a
-// failure often needs a request in flight, which any one crash may miss.
+// killsForRace is how many cycles with a kill must pass before a power cut is blamed for a failure that is no loss and has no message.
+// Such a failure often needs a request in flight, and a single kill may miss that by chance.
 const killsForRace = 9
 
-// findCause runs the faults alone, and then in milder forms.
+// findCause looks for the smallest case that still fails, and stores each step towards it in the diagnosis:
+//
+//  1. minimize.Isolate removes the faults that the failure does not need.
+//  2. tryEachRole narrows a single fault down to one role.
+//  3. minimize.Soften replaces the faults with milder ones. Unless isThorough is set, it only tries kills in place of power cuts.
+//
+// tryKillAlone may take a shortcut first. Step 1 is skipped if the failed cycle itself shows that its only fault is the cause.
+// If step 1 cannot repeat the failure, the diagnosis gets no case.
 func (d *diagnoser) findCause(isThorough bool) error {
 	isShown := true
 	own := d.symptom
@@ -149,7 +163,8 @@ func (d *diagnoser) findCause(isThorough bool) error {
 	return d.storeEvidence(smallest)
 }
 
-// tryEachRole reports whether a single fault at several roles has also failed at one of them, which then becomes the suspect.
+// tryEachRole runs a single fault that hits several roles at each of them alone. It reports whether one of these cases has failed, and
+// makes that the suspected one.
 func (d *diagnoser) tryEachRole() bool {
 	faults := d.suspected.Faults()
 	if len(faults) != 1 || faults[0].Spec.ActsOnLinks() || d.symptom.Request != "" {
@@ -164,7 +179,8 @@ func (d *diagnoser) tryEachRole() bool {
 	return false
 }
 
-// tryKillAlone replaces a single power cut on a used cluster. To repeat it on a new one first might take all the time.
+// tryKillAlone runs a kill in place of a single power cut whose cause is not shown yet, as on a cluster that earlier cycles have used.
+// It reports whether the kill fails too. This skips repeating the power cut on a new cluster, which might take all the time.
 func (d *diagnoser) tryKillAlone() (killed reproducer.Case, fails bool) {
 	alone := d.suspected
 	alone.Before = nil
@@ -184,7 +200,8 @@ func (d *diagnoser) smallestCause() *metrics.Attribution {
 	return &d.diagnosis.Cases[len(d.diagnosis.Cases)-1].Cause
 }
 
-// caseOf returns the failure of a case. Unless all its faults are needed, it blames no more than a cycle of the campaign would.
+// caseOf returns the symptom with which a case has failed. isShown says that the failure needs all faults of the case. Otherwise the
+// symptom is judged like that of an ordinary cycle, which leaves open which of its faults is the cause.
 func (d *diagnoser) caseOf(c reproducer.Case, isShown bool) metrics.Symptom {
 	e, _ := d.firstFailure(c)
 	record := *e.Record
@@ -192,7 +209,8 @@ func (d *diagnoser) caseOf(c reproducer.Case, isShown bool) metrics.Symptom {
 		record.Purpose = ""
 	}
 	s, _ := d.find(record)
-	s.Cause.Shown = s.Cause.Shown || isShown && len(c.Before) == 0 && len(s.Cause.Faults) > 0
+	isShownByTrial := isShown && len(c.Before) == 0 && len(s.Cause.Faults) > 0
+	s.Cause.Shown = s.Cause.Shown || isShownByTrial
 	s.Cause.Schedule = d.brief(c)
 	s.Reason = cmp.Or(s.Reason, findingOf(record, s).Reason)
 	return s
@@ -201,7 +219,8 @@ func (d *diagnoser) caseOf(c reproducer.Case, isShown bool) metrics.Symptom {
 // trialsFolder holds the cycle of each smallest case of a diagnosis, within the folder of the campaign.
 const trialsFolder = "trials"
 
-// storeEvidence stores nothing if the smallest case is the campaign's own cycle.
+// storeEvidence saves the failed cycle of the smallest case in a folder of its own. It saves nothing if no trial has run that case,
+// because the campaign's own cycle is the evidence then.
 func (d *diagnoser) storeEvidence(smallest reproducer.Case) error {
 	e, s := d.firstFailure(smallest)
 	if e.Record == nil {
@@ -215,7 +234,7 @@ func (d *diagnoser) storeEvidence(smallest reproducer.Case) error {
 	if err := trial.store(dir, p.systemFile, reproducer.File{}); err != nil {
 		return err
 	}
-	subject := metrics.Diagnosis{ // tells show which failure of the cycle the trial is about
+	subject := metrics.Diagnosis{ // lets "chaosctl show" pick the failure that the trial is about
 		Schedule: e.Record.FaultSpec, Signature: s.Signature, Scope: s.Scope, Hint: d.diagnosis.Hint,
 		Cases: []metrics.Symptom{d.diagnosis.Cases[len(d.diagnosis.Cases)-1]},
 	}

@@ -80,7 +80,9 @@ func selectSymptom(p *Plan, s Selection) (metrics.Record, metrics.Symptom, error
 		if err != nil {
 			break // after SIGKILL, the last line may be incomplete
 		}
-		hasFault := s.Fault == "" || r.FaultSpec == spec || r.Fault == s.Fault && (!isPlanned || r.Generated)
+		countsByName := !isPlanned || r.Generated
+		matchesName := countsByName && r.Fault == s.Fault
+		hasFault := s.Fault == "" || r.FaultSpec == spec || matchesName
 		isChecked := slices.ContainsFunc(r.Failures(), func(one metrics.Symptom) bool { return hasCheck(one, s.Check) })
 		if hasFault && cmp.Or(s.Cycle, r.Cycle) == r.Cycle && isChecked {
 			selected.Add(r)

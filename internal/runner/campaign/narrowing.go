@@ -235,7 +235,8 @@ func (r *reducer) needsNarrowing(record metrics.Record, s metrics.Symptom) bool 
 	if facts := r.facts[s.Signature.WithAnyMessage()]; facts != nil && s.Interruption != nil && !s.IsUnlinked && !facts.isGuilty(s.Request) {
 		return true
 	}
-	return !metrics.IsKnown(record, s) && (len(s.Candidates) > 0 || len(r.entriesForRequests(s)) > 0)
+	mayBeAtRequest := len(s.Candidates) > 0 || len(r.entriesForRequests(s)) > 0
+	return !metrics.IsKnown(record, s) && mayBeAtRequest
 }
 
 func (r *reducer) entriesForRequests(s metrics.Symptom) []metrics.KnownFailure {

@@ -21,7 +21,7 @@ import (
 const maxRegressions = 1000
 
 // addRegressions gives a campaign the reproducers of its system. They bring their schedules and sizes. The campaign keeps its own
-// program, settings and promises, because its verdict is about those.
+// program, settings and guarantees, because its verdict is about those.
 func addRegressions(ctx context.Context, p *Plan, namesFaults bool) error {
 	folder := p.Service.Regressions
 	if folder == "" {

@@ -174,7 +174,8 @@ func (r *trialRunner) run(plan *runner.Plan, c reproducer.Case, l minimize.Limit
 // shrink into a known failure, or into another one of its campaign.
 func (f *Failure) isWanted(r metrics.Record, s metrics.Symptom) bool {
 	isMilder := s.Disk == metrics.IntactDisk || f.File.Disk == metrics.FaultyDisk
-	keepsDisk := f.File.Disk == "" || s.Disk == "" || s.Disk == f.File.Disk || isMilder && !slices.Contains(f.otherDisks, s.Disk)
+	isNewMilderForm := isMilder && !slices.Contains(f.otherDisks, s.Disk)
+	keepsDisk := f.File.Disk == "" || s.Disk == "" || s.Disk == f.File.Disk || isNewMilderForm
 	return keepsDisk && s.Overlaps(metrics.Scope{Request: f.File.Request}) && !metrics.IsKnown(r, s) && hasCheck(s, f.check)
 }
 
