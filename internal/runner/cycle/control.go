@@ -61,8 +61,8 @@ func workedAt(c *cycle) time.Time {
 	return time.Time{}
 }
 
-// fallBackToDrive gives up the disk model of a reproducer if no cluster starts on it, as below another seccomp listener. It reports
-// whether it has.
+// fallBackToDrive switches from the disk model to the simulated drive if the cluster did not start. That happens under another seccomp
+// listener, for example. It reports whether it has switched.
 func (r *Runner) fallBackToDrive(ctx context.Context, c *cycle, record metrics.Record) bool {
 	if r.Disk != history.ModelDisk || !hasFailed(record) || !workedAt(c).IsZero() || fault.CheckSimulatedDisks(ctx) != nil {
 		return false
@@ -71,32 +71,15 @@ func (r *Runner) fallBackToDrive(ctx context.Context, c *cycle, record metrics.R
 	return true
 }
 
-// chooseControl returns the control with which an attempt must run again, because its failure may need the profile or a hook.
-func (r *Runner) chooseControl(ctx context.Context, c *cycle, record metrics.Record, s callhook.Suspicion) (_ callhook.Control, note string, ok bool) {
-	control := r.control
-	switch {
-	case !hasFailed(record) || c.plan.losesData() || c.killer.outside != nil || control.Filter == diskcalls.WithoutRules:
-		return control, "", false
-	case s.Tracer:
-		control.AvoidsTracer = true
-		return control, needsTracer, true
-	case s.Ring && (!s.HadRule || r.failsWithoutRules(ctx, c.plan)):
-		control.AllowsRing = true
-		return control, needsRing, true
-	case s.Filter && (!s.HadRule || r.failsWithoutRules(ctx, c.plan)):
-		control.Filter = diskcalls.WithoutFilter
-		return control, needsFilter, true
-	}
-	return control, "", c.rec.stopReason == nil && c.profile.mayHaveCaused(record)
-}
-
-// hasFailed includes a cluster that did not start.
+// hasFailed reports whether a run has failed or has a harness error, such as a cluster that did not start. An interrupted run has not
+// failed.
 func hasFailed(r metrics.Record) bool {
-	return !r.Interrupted && (r.Verdict == metrics.Fail || r.HarnessError != nil)
+	hasProblem := r.Verdict == metrics.Fail || r.HarnessError != nil
+	return hasProblem && !r.Interrupted
 }
 
-// failsWithoutRules reports whether the filter alone makes an attempt fail. A disk fault is weaker without the filter, so a pass without
-// it would not show that the filter was to blame.
+// failsWithoutRules runs an attempt again with the seccomp filter, but without the rules of its disk faults, and reports whether it
+// still fails. Just removing the filter would prove nothing: that also weakens the disk faults, so a real bug could pass.
 func (r *Runner) failsWithoutRules(ctx context.Context, p *plan) bool {
 	logDir := r.LogDir(p.number) + ".control"
 	defer os.RemoveAll(logDir)
@@ -108,28 +91,8 @@ func (r *Runner) failsWithoutRules(ctx context.Context, p *plan) bool {
 	trial.Observes = profile.Nothing
 	trial.Deadline = time.Time{}
 	trial.control.Filter = diskcalls.WithoutRules
-	result, _ := trial.attempt(ctx, p.number, p.attempt, 0, false)
+	result, _ := trial.attempt(ctx, runID{number: p.number, attempt: p.attempt})
 	return hasFailed(result.Record) || result.Record.Interrupted // then the failure is not confirmed either
-}
-
-// repeatWithControl runs an attempt again, without a profile. Its result replaces that of the first run.
-func (r *Runner) repeatWithControl(first *cycle, control callhook.Control, note string, again func() (Result, bool)) (result Result, repeat bool) {
-	before := r.control
-	r.control = control
-	r.Observes = profile.Nothing
-	r.Deadline = time.Time{} // it must reach the same round
-	result, repeat = again()
-	r.control = before
-	if first.rec.profile != nil {
-		result.Record.Profile = first.profile.withoutRestarts()
-	}
-	if note != "" && !hasFailed(result.Record) && !result.Record.Interrupted {
-		result.Record.Notes = append(result.Record.Notes, note)
-		if workedAt(first).IsZero() { // each later cluster would fail to start, too
-			r.control.AllowsRing = control.AllowsRing
-		}
-	}
-	return result, repeat
 }
 
 // WithoutFilter returns a runner whose nodes start without the seccomp filter.

@@ -102,9 +102,11 @@ func (c *cycle) ownName(name string) string {
 	return name
 }
 
-// skipsLaterRounds reports whether the search is over, or has left the service broken. Further rounds would only wait for their limits.
+// skipsLaterRounds reports whether a cycle of the search ends early: its time is over, or a fault has left the service broken. Further
+// rounds would only wait for their time limits.
 func (c *cycle) skipsLaterRounds() bool {
-	if !c.plan.isHurried || c.progress.isRushed || len(c.rec.history.FaultWindows) == 0 {
+	hasAwaitedRecovery := len(c.rec.history.FaultWindows) > 0 && !c.progress.skipsRecovery
+	if !c.plan.isSearch || !hasAwaitedRecovery {
 		return false
 	}
 	return c.isBroken() || c.audit.hasViolation() || len(c.nodes.down()) > 0 || c.plan.isOverdue()
@@ -220,7 +222,7 @@ func (c *cycle) runLoad(ctx context.Context) error {
 	var err error
 	c.progress, err = c.chain.run(ctx, c.progress, part, probes)
 	c.profile.functions.endWork()
-	if err == nil && !c.progress.isRushed {
+	if err == nil && !c.progress.skipsRecovery {
 		c.drivers.keepLoading(ctx)
 		c.liveness.await(ctx)
 	}
