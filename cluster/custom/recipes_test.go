@@ -10,7 +10,7 @@ import (
 func TestGuideQuotesItsRecipes(t *testing.T) {
 	t.Parallel()
 	project := os.DirFS("../..")
-	guide, err := fs.ReadFile(project, "docs/guides/protocols.md")
+	guide, err := fs.ReadFile(project, "docs/guides/sql-grpc-and-clients.md")
 	if err != nil {
 		t.Fatal(err)
 	}
