@@ -1,5 +1,5 @@
 // Package protocol finds the requests and responses in the bytes of a TCP connection, and names each request without its values.
-// docs/reference/protocols.md lists the names and the limits.
+// docs/reference/request-faults.md lists the names and the limits.
 package protocol
 
 // The values of Request.Protocol.
