@@ -25,7 +25,7 @@ func TestLinksLeadToFilesAndHeadings(t *testing.T) {
 func TestIndexHasEveryPage(t *testing.T) {
 	t.Parallel()
 	links := relativeLinks(t, "../../docs/README.md")
-	for _, page := range trackedFiles(t, "docs/start", "docs/guides", "docs/reference", "docs/internals") {
+	for _, page := range trackedFiles(t, "docs/start", "docs/guides", "docs/reference", "docs/internals", "docs/contributing") {
 		if !slices.Contains(links, link{path: page}) {
 			t.Errorf("docs/README.md does not link to %s", page)
 		}

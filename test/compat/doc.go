@@ -1,2 +1,2 @@
-// Package compat checks that programs and data of released commits work with this tree. See docs/project/releases.md.
+// Package compat checks that programs and data of released commits work with this tree. See docs/contributing/releasing.md.
 package compat
