@@ -96,7 +96,7 @@ func CampaignErrors() []ErrorHelp {
 		Remedy: "Repair the node that the message names. If an earlier campaign was killed, run `chaosctl heal` first.",
 	}, {
 		Code: codeHarness, Statuses: []int{ExitInconclusive},
-		Cause:  "The host or chaosctl failed in a way that has no other code. This is no verdict about the service.",
+		Cause:  "The host or chaosctl failed in a way that has no other code. This is not a verdict about the service.",
 		Remedy: "Check free memory and disk space, and run `chaosctl doctor`. If it recurs, report it with the output of `chaosctl version`.",
 	}, {
 		Code: codeUnhealed, Statuses: []int{ExitUnhealed},

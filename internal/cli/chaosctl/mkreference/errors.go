@@ -13,7 +13,7 @@ func errorsPage() string {
 	p.blockf("This page is generated from the code. Every error of chaosctl ends with a code, such as `(E_LOCKED)`.\n" +
 		"Scripts can rely on the codes, but messages may change. With `--output json`, errors are one object on stderr:")
 	p.blockf("```json\n%s\n```", `{"exit_status": 4, "errors": [{"code": "E_LOCKED", "message": "…"}]}`)
-	p.blockf("A verdict is no error: a failed campaign has [exit status](../guides/campaigns.md#exit-status) 1, and no code.")
+	p.blockf("A verdict is not an error: a failed campaign has [exit status](../guides/campaigns.md#exit-status) 1, and no code.")
 	p.errors("The input is invalid", chaosctl.InputErrors())
 	p.errors("Something is missing", chaosctl.HostErrors())
 	p.errors("The campaign ended early", chaosctl.CampaignErrors())

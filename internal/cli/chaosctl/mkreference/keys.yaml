@@ -186,7 +186,7 @@
     - [values, "", "templates that are expanded once for all steps, for `{{.Values.NAME}}`"]
     - [weight, "`1`", "relative frequency"]
     - [retries, "`0`", "how often a step is sent again after an unknown outcome; up to 100"]
-    - [read_only, "`false`", "the operation changes nothing, although it is no GET"]
+    - [read_only, "`false`", "the operation changes nothing, although it is not a GET"]
 
 - title: invariants
   path: invariants.NAME
