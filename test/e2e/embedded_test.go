@@ -11,8 +11,8 @@ func TestEmbeddedLibrary(t *testing.T) {
 	t.Parallel()
 	page := string(fileContent(t, "../../docs/guides/embedded-libraries.md"))
 	w := newWorkspace(t, currentUser())
-	w.writeText(t, "main.go", block(t, page, "## Write the host", "go"))
-	w.writeText(t, "host.yaml", block(t, page, "## Describe it", "yaml"))
+	w.writeText(t, "main.go", block(t, page, "## Write the wrapper", "go"))
+	w.writeText(t, "bbolt.yaml", block(t, page, "## Describe it", "yaml"))
 	follow := func(heading string) result {
 		shell := exec.CommandContext(t.Context(), "sh", "-e", "-c", block(t, page, heading, "sh"))
 		shell.Dir = w.dir
