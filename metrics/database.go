@@ -11,12 +11,12 @@ import (
 
 // DatabaseComparison says how the changes of operations under faults have differed from their undisturbed ones.
 type DatabaseComparison struct {
-	IsPromised  bool                 `json:"promised,omitempty"` // a difference fails its cycle
-	Compared    int                  `json:"compared"`           // faults
-	Differences []DatabaseDifference `json:"differences"`        // the likely harmful ones first
-	LeftOut     []history.LeftOut    `json:"left_out,omitempty"`
-	Unlearned   []string             `json:"unlearned,omitempty"` // as in history.Database
-	Problem     string               `json:"problem,omitempty"`   // why it could not be compared
+	IsGuaranteed bool                 `json:"guaranteed,omitempty"` // a difference fails its cycle
+	Compared     int                  `json:"compared"`             // faults
+	Differences  []DatabaseDifference `json:"differences"`          // the likely harmful ones first
+	LeftOut      []history.LeftOut    `json:"left_out,omitempty"`
+	Unlearned    []string             `json:"unlearned,omitempty"` // as in history.Database
+	Problem      string               `json:"problem,omitempty"`   // why it could not be compared
 }
 
 // DatabaseDifference is one way in which an operation has left other changes than an undisturbed one.
@@ -64,15 +64,21 @@ func (d DatabaseDifference) String() string {
 	if more := len(d.Hits) - 1; more > 0 {
 		text += fmt.Sprintf(" (and at %d more)", more)
 	}
-	switch {
-	case d.Kind == history.DoneTwice:
+	if d.Kind == history.DoneTwice {
 		return text + ": too much in " + listPlaces(d.Tables)
-	case d.Kind == history.Incomplete:
-		return text + ": too little in " + listPlaces(d.Tables)
-	case d.Retry == history.RetryOK:
-		return fmt.Sprintf("%s: written to %s, too little in %s; a retry succeeds, but does not mend that", text, listPlaces(d.Written), listPlaces(d.Tables))
 	}
-	return fmt.Sprintf("%s: written to %s, too little in %s; a retry fails", text, listPlaces(d.Written), listPlaces(d.Tables))
+	text += ": too little in " + listPlaces(d.Tables)
+	if d.Kind == history.Incomplete {
+		return text
+	}
+	whole := slices.DeleteFunc(slices.Clone(d.Written), func(p history.Place) bool { return slices.Contains(d.Tables, p) })
+	if len(whole) > 0 {
+		text += ", although it wrote to " + listPlaces(whole)
+	}
+	if d.Retry == history.RetryOK {
+		return text + "; a retry succeeds, but does not mend that"
+	}
+	return text + "; a retry fails"
 }
 
 func listPlaces(places []history.Place) string {
@@ -151,7 +157,7 @@ func databaseComparisonOf(h *history.History, cycle int) *DatabaseComparison {
 		return nil
 	}
 	c := &DatabaseComparison{
-		IsPromised: d.IsPromised, Compared: d.Compared, Differences: []DatabaseDifference{}, LeftOut: d.LeftOut, Unlearned: d.Unlearned, Problem: d.Problem,
+		IsGuaranteed: d.IsGuaranteed, Compared: d.Compared, Differences: []DatabaseDifference{}, LeftOut: d.LeftOut, Unlearned: d.Unlearned, Problem: d.Problem,
 	}
 	for _, stored := range d.Effects {
 		if e := stored.Without(d.LeftOut); e.Kind() != "" {
@@ -172,7 +178,7 @@ func (c *databaseCounter) add(r Record) {
 		return
 	}
 	c.sum = cmp.Or(c.sum, &DatabaseComparison{})
-	c.sum.IsPromised = c.sum.IsPromised || d.IsPromised
+	c.sum.IsGuaranteed = c.sum.IsGuaranteed || d.IsGuaranteed
 	c.sum.Compared += d.Compared
 	c.sum.Problem = max(c.sum.Problem, d.Problem)
 	c.sum.Unlearned = withNew(c.sum.Unlearned, d.Unlearned...)
@@ -186,7 +192,7 @@ func (c *databaseCounter) add(r Record) {
 	}
 }
 
-// summarize withdraws the places that any cycle has seen vary. A promise that could not be tested is no pass.
+// summarize withdraws the places that any cycle has seen vary. A guarantee that could not be tested is no pass.
 func (c *databaseCounter) summarize(s *Summary) {
 	if c.sum == nil {
 		return
@@ -203,7 +209,8 @@ func (c *databaseCounter) summarize(s *Summary) {
 		}
 		d.Tables = slices.DeleteFunc(slices.Clone(d.Tables), varies)
 		d.Written = slices.DeleteFunc(slices.Clone(d.Written), varies)
-		if len(d.Tables) > 0 && (d.Kind != history.HalfDone || len(d.Written) > 0) {
+		hasWrittenNothing := d.Kind == history.HalfDone && len(d.Written) == 0
+		if len(d.Tables) > 0 && !hasWrittenNothing {
 			sum.add(d)
 		}
 	}
@@ -212,7 +219,8 @@ func (c *databaseCounter) summarize(s *Summary) {
 	if sum.Problem != "" {
 		s.Notes = append(s.Notes, "the database was not compared: "+sum.Problem)
 	}
-	if sum.IsPromised && sum.Compared == 0 && s.Verdict == Pass && (s.Search != nil || sum.Problem != "") {
+	shouldHaveCompared := s.Search != nil || sum.Problem != ""
+	if sum.IsGuaranteed && sum.Compared == 0 && s.Verdict == Pass && shouldHaveCompared {
 		s.Verdict = Inconclusive
 		s.Reasons = append(s.Reasons, "all_or_nothing was not tested: "+cmp.Or(sum.Problem, "no fault at a request was compared; give the search more time with --for"))
 	}
@@ -221,7 +229,7 @@ func (c *databaseCounter) summarize(s *Summary) {
 // DescribeDifferences returns a sentence for each difference that fails no cycle, and then one about the key that changes that.
 // The receiver may be nil.
 func (c *DatabaseComparison) DescribeDifferences() (sentences []string, advice string) {
-	if c == nil || c.IsPromised || len(c.Differences) == 0 {
+	if c == nil || c.IsGuaranteed || len(c.Differences) == 0 {
 		return nil, ""
 	}
 	for _, d := range c.Differences {
@@ -232,7 +240,10 @@ func (c *DatabaseComparison) DescribeDifferences() (sentences []string, advice s
 
 // DescribeCoverage says how many faults were compared, and what was left out. The receiver may be nil.
 func (c *DatabaseComparison) DescribeCoverage() (compared string, leftOut []string) {
-	if c == nil || c.Problem != "" && c.Compared == 0 {
+	if c == nil {
+		return "", nil
+	}
+	if c.Problem != "" && c.Compared == 0 { // a note has the problem
 		return "", nil
 	}
 	var varying, large []string

@@ -59,17 +59,17 @@ func (r result) coverage() []screen.Paragraph {
 	}...)
 }
 
-// differences returns the first differences of the database that fail no cycle, and the key that makes them fail. Without a problem,
-// they are the news of a campaign.
+// differences returns the first differences of the database that fail no cycle, and the key that makes them fail. Beside a problem,
+// the screen has room for one.
 func (r result) differences() (paragraphs []screen.Paragraph) {
-	const most = 4
+	const worth = worthCommand + 4 // so that the four lines of the first one outlast the commands
 	all, advice := r.Database.DescribeDifferences()
 	if len(all) == 0 {
 		return nil
 	}
-	worth := worthCommand + most
+	most := 4
 	if len(r.problems) > 0 {
-		worth = worthCoverage
+		most = 1
 	}
 	label := "Database   "
 	for i, sentence := range all[:min(len(all), most)] {

@@ -8,7 +8,7 @@ import (
 
 const allOrNothingKey = "all_or_nothing"
 
-// allOrNothing promises that a fault leaves no operation half done in the database. In a file, it is true, false or a section.
+// allOrNothing guarantees that a fault leaves no operation half done in the database. In a file, it is true, false or a section.
 type allOrNothing struct {
 	Except nameList `yaml:"except"` // tables
 
@@ -35,7 +35,7 @@ func checkAllOrNothing(d *Definition, m *mistakes) {
 }
 
 // AllOrNothing says whether the changes of operations are compared, whether a difference fails, and which tables may differ.
-func (a applicationAdapter) AllOrNothing() (isCompared, isPromised bool, except []string) {
+func (a applicationAdapter) AllOrNothing() (isCompared, isGuaranteed bool, except []string) {
 	stated := a.requests.allOrNothing
 	if stated == nil {
 		return true, false, nil

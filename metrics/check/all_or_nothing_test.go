@@ -14,7 +14,7 @@ func TestAllOrNothing(t *testing.T) {
 		}
 		effect := history.Effect{Operation: "signup", IsAcknowledged: isAcknowledged, Parts: parts}
 		return func(h *history.History) {
-			h.Database = &history.Database{IsPromised: true, Compared: 1, Effects: []history.Effect{effect}, LeftOut: leftOut}
+			h.Database = &history.Database{IsGuaranteed: true, Compared: 1, Effects: []history.Effect{effect}, LeftOut: leftOut}
 		}
 	}
 	addresses := history.Place{Table: "addresses"}

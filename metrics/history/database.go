@@ -8,8 +8,8 @@ import (
 // Database compares what operations have left in an SQL database under a fault with what undisturbed ones leave. It has the names of
 // tables and columns, and no values.
 type Database struct {
-	// IsPromised is set if a difference fails the cycle, as with all_or_nothing in a description.
-	IsPromised bool `json:"promised,omitempty"`
+	// IsGuaranteed is set if a difference fails the cycle, as with all_or_nothing in a description.
+	IsGuaranteed bool `json:"guaranteed,omitempty"`
 	// Compared counts the rounds that have a result. Effects has those of them that have differed.
 	Compared int       `json:"compared"`
 	Effects  []Effect  `json:"effects,omitempty"`

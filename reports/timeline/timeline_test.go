@@ -134,7 +134,7 @@ func cases() map[string]struct {
 			op := write(h, "pay", "1", 0, 220*ms)
 			parts := []history.Part{{Place: history.Place{Table: "payments"}, State: history.PartTwice}}
 			effect := history.Effect{Operation: "pay", Index: op.Index, Ended: 230 * ms, Parts: parts}
-			h.Database = &history.Database{IsPromised: true, Compared: 1, Effects: []history.Effect{effect}}
+			h.Database = &history.Database{IsGuaranteed: true, Compared: 1, Effects: []history.Effect{effect}}
 		}, want{timeline.Write, 220 * ms}},
 		"service_assertions": {func(h *history.History) {
 			h.Assertions = []history.NodeAssertions{{Node: 1, Reported: []history.Assertion{{Kind: history.AssertAlways, Broken: true}}}}

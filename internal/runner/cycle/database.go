@@ -24,7 +24,7 @@ const sampleTimeout = 5 * time.Second
 type describedApplication interface {
 	application.Server
 	sqlstate.Provider
-	AllOrNothing() (isCompared, isPromised bool, except []string)
+	AllOrNothing() (isCompared, isGuaranteed bool, except []string)
 }
 
 // databaseObserver compares the changes of an operation that runs alone under a fault with its undisturbed ones. It implements
@@ -52,11 +52,13 @@ func (d *databaseObserver) open(bursts *clients.Bursts) {
 	if d.observer != nil || !isApplication || d.isAttached || d.load.workload.BeginAgain == nil || d.plan.experiment != nil {
 		return
 	}
-	isCompared, isPromised, except := app.AllOrNothing()
+	isCompared, isGuaranteed, except := app.AllOrNothing()
 	// A replay or a trial only asks for the verdict, and would have to learn the baselines on each cluster.
 	isRepetition := d.plan.isGenerated && !d.plan.isSearch
 	d.sampler.Servers = app.SQLServers(d.nodes.configs())
-	if !isCompared || !isPromised && (isRepetition || len(d.sampler.Servers) == 0) {
+	isWorthListing := !isRepetition && len(d.sampler.Servers) > 0
+	isWanted := isGuaranteed || isWorthListing
+	if !isCompared || !isWanted {
 		return
 	}
 	for i := range d.sampler.Servers {
@@ -72,7 +74,7 @@ func (d *databaseObserver) open(bursts *clients.Bursts) {
 		d.knowledge.Problem = "no role is a single server of PostgreSQL, MariaDB or MySQL"
 	}
 	config := d.configOf(app)
-	config.IsPromised = isPromised
+	config.IsGuaranteed = isGuaranteed
 	config.Except = except
 	d.observer = &effects.Observer{Service: d, Config: config, Knowledge: d.knowledge, Cluster: d.cluster}
 }
@@ -90,7 +92,8 @@ func (d *databaseObserver) configOf(app application.Server) effects.Config {
 	for node := range d.plan.settings.Nodes {
 		role := d.plan.roles.Of(node)
 		isDatabase := slices.ContainsFunc(d.sampler.Servers, func(s sqlstate.Server) bool { return s.Node == node })
-		config.HasWorkers = config.HasWorkers || !role.Serves && role.IsTested() && !isDatabase
+		isWorker := !role.Serves && role.IsTested() && !isDatabase
+		config.HasWorkers = config.HasWorkers || isWorker
 	}
 	invariants := d.invariants()
 	config.HasInvariants = len(invariants) > 0
@@ -203,7 +206,11 @@ func (d *databaseObserver) alone(ctx context.Context, do func()) {
 
 // endsCycle reports whether a further round would only hide the cause of a failure, or meet a service that no longer works.
 func (d *databaseObserver) endsCycle() bool {
-	return d.observer != nil && (d.observer.HasFailed() || d.cluster.IsSpent && d.plan.isSearch)
+	if d.observer == nil {
+		return false
+	}
+	needsNewCluster := d.cluster.IsSpent && d.plan.isSearch
+	return d.observer.HasFailed() || needsNewCluster
 }
 
 // Read implements effects.Service.

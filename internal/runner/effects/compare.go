@@ -34,7 +34,8 @@ func (c comparison) effect(found changes) history.Effect {
 			part.State = history.PartDone
 		}
 		isDoubtful := c.isDoubtful != nil && c.isDoubtful(q.Table)
-		if part.State != "" && (part.State == history.PartMissing || !isDoubtful) && !slices.Contains(e.Parts, part) {
+		isCertain := part.State == history.PartMissing || !isDoubtful
+		if part.State != "" && isCertain && !slices.Contains(e.Parts, part) {
 			e.Parts = append(e.Parts, part)
 		}
 	}
@@ -93,7 +94,8 @@ func addsUp(q quantity, subject, other *baseline) bool {
 		return true
 	case q.Measure == amountRaised, q.Measure == amountLowered:
 		isOpposed := either(q.Column, amountRaised) && either(q.Column, amountLowered)
-		return !isOpposed && !either("", rowsAdded) && (other.Terms[q] != nil || !has(other, q.Column, columnChanged))
+		isOtherKnown := other.Terms[q] != nil || !has(other, q.Column, columnChanged)
+		return !isOpposed && !either("", rowsAdded) && isOtherKnown
 	case q.Measure == columnChanged:
 		return other.Terms[q] == nil && !either("", rowsAdded)
 	}
@@ -183,7 +185,8 @@ func (k *Knowledge) comparisons(attempts []attempt) (all []comparison) {
 		}
 	}
 	for i, a := range attempts {
-		if failed == 0 || failed == 1 && !a.isAcknowledged() {
+		isOnlyFailure := failed == 1 && !a.isAcknowledged()
+		if failed == 0 || isOnlyFailure {
 			all = append(all, comparison{Knowledge: k, subject: a, others: slices.Delete(slices.Clone(attempts), i, i+1)})
 		}
 	}

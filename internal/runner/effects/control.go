@@ -26,7 +26,8 @@ func (r *Round) confirm(ctx context.Context, attempts []attempt, e history.Effec
 	same, err := r.control(ctx, func() (all []attempt) {
 		for _, a := range attempts {
 			again := newAttempt(r.Repeat(ctx, a.Operation))
-			isDeclined = isDeclined || !a.isAcknowledged() && again.Code == a.Code && again.Outcome == a.Outcome && a.isDeclined()
+			isDeclinedAgain := a.isDeclined() && again.Code == a.Code && again.Outcome == a.Outcome
+			isDeclined = isDeclined || isDeclinedAgain
 			all = append(all, again)
 		}
 		return all
@@ -42,8 +43,8 @@ func (r *Round) confirm(ctx context.Context, attempts []attempt, e history.Effec
 			return e, err
 		}
 		controls = append(controls, fresh)
-		isEnough := len(controls) == mostControls || len(controls) >= leastControls && time.Since(began) > r.controlTime()
-		if isEnough || !fresh.isValid || len(fresh.differing) > 0 {
+		isTimeUp := len(controls) >= leastControls && time.Since(began) > r.controlTime()
+		if isTimeUp || len(controls) == mostControls || !fresh.isValid || len(fresh.differing) > 0 {
 			r.confirmed = withKey(r.confirmed, name)
 		}
 	}
@@ -53,7 +54,7 @@ func (r *Round) confirm(ctx context.Context, attempts []attempt, e history.Effec
 
 // controlTime is longer before a failure, which a later cycle cannot withdraw.
 func (o *Observer) controlTime() time.Duration {
-	if o.IsPromised {
+	if o.IsGuaranteed {
 		return o.Patience
 	}
 	return controlTime
@@ -93,7 +94,9 @@ func (o *Observer) awaitBaselines(ctx context.Context, before *sqlstate.Sample, 
 	isExact := !slices.ContainsFunc(all, func(c comparison) bool { return !c.showsWork() })
 	w, err := o.watch(ctx, l, func(w watch) bool {
 		c := controlOf(all, changesBetween(before, w.last))
-		return isExact && c.isValid && len(c.differing) == 0 || !c.lacksWork && w.quiet() >= max(o.Quiet, minQuiet)
+		isComplete := isExact && c.isValid && len(c.differing) == 0
+		hasSettled := !c.lacksWork && w.quiet() >= max(o.Quiet, minQuiet)
+		return isComplete || hasSettled
 	})
 	if err != nil {
 		return control{}, err

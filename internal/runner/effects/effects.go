@@ -47,9 +47,9 @@ type Config struct {
 	Retried []string
 	// Patience is the time in which the service must have finished an operation after a fault.
 	Patience time.Duration
-	// IsPromised is set if a difference fails the cycle. Except has the tables that may differ.
-	IsPromised bool
-	Except     []string
+	// IsGuaranteed is set if a difference fails the cycle. Except has the tables that may differ.
+	IsGuaranteed bool
+	Except       []string
 	// IsOver reports whether the search has no time left for a wait.
 	IsOver func() bool
 }
@@ -85,7 +85,7 @@ var errUndecided = errors.New("the changes cannot be attributed")
 // Result returns the comparisons so far.
 func (o *Observer) Result() *history.Database {
 	result := o.result
-	result.IsPromised = o.IsPromised
+	result.IsGuaranteed = o.IsGuaranteed
 	result.LeftOut = slices.Clone(o.LeftOut)
 	result.Unlearned = o.Unlearned
 	result.Problem = o.Problem
@@ -101,9 +101,9 @@ func (o *Observer) giveUp() {
 	o.Disturb()
 }
 
-// HasFailed reports whether an effect breaks the promise of the description.
+// HasFailed reports whether an effect breaks the guarantee all_or_nothing.
 func (o *Observer) HasFailed() bool {
-	return o.IsPromised && slices.ContainsFunc(o.result.Effects, func(e history.Effect) bool { return e.Without(o.LeftOut).Kind() != "" })
+	return o.IsGuaranteed && slices.ContainsFunc(o.result.Effects, func(e history.Effect) bool { return e.Without(o.LeftOut).Kind() != "" })
 }
 
 // read leaves out the tables that may differ.
@@ -149,6 +149,7 @@ func (o *Observer) limit() time.Duration { return o.Patience + 2*o.Quiet }
 func (o *Observer) mayWorkLater(attempts ...attempt) bool {
 	return slices.ContainsFunc(attempts, func(a attempt) bool {
 		b := o.Baselines[a.ID]
-		return o.Quiet > 0 && (b == nil || len(b.Late) > 0)
+		isKnownAsPrompt := b != nil && len(b.Late) == 0
+		return o.Quiet > 0 && !isKnownAsPrompt
 	})
 }

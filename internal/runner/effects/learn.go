@@ -73,7 +73,8 @@ func (o *Observer) checkSpeed(ctx context.Context) error {
 // learnTiming tells the work that follows an operation from the work that belongs to none. The first one ends, and the second goes on.
 func (o *Observer) learnTiming(ctx context.Context) error {
 	horizon := timerTime
-	if !o.AwaitsWork && (o.HasWorkers || !o.HasInvariants) {
+	mayHaveUnseenWork := o.HasWorkers || !o.HasInvariants
+	if mayHaveUnseenWork && !o.AwaitsWork {
 		horizon = min(longHorizon, o.Patience)
 	}
 	busy, err := o.watchAfterAll(ctx, horizon, func(watch) bool { return false })
@@ -150,7 +151,8 @@ func (o *Observer) learnOperation(ctx context.Context, name string) error {
 	l := learner{Observer: o, name: name}
 	var runs []run
 	var began time.Time
-	for failures := 0; len(runs) < leastRuns || len(runs) < mostRuns && time.Since(began) < learningTime; {
+	hasTimeForMore := func() bool { return len(runs) < mostRuns && time.Since(began) < learningTime }
+	for failures := 0; len(runs) < leastRuns || hasTimeForMore(); {
 		r, err := l.run(ctx)
 		switch {
 		case err != nil:
@@ -223,7 +225,8 @@ func (l *learner) run(ctx context.Context) (run, error) {
 		return r, stepErr
 	}
 	whole, err := l.awaitWork(ctx, before)
-	if err == nil && (len(all) == 0 || stepQuiet > 0 || len(l.late) == 0) {
+	hasHurriedSteps := len(all) > 0 && stepQuiet == 0 && len(l.late) > 0
+	if err == nil && !hasHurriedSteps {
 		r.changes = append(all, whole)
 	}
 	return r, err

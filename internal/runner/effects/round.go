@@ -24,7 +24,10 @@ type Round struct {
 
 // Begin waits for the work of the earlier operations. It returns nil if the round cannot be observed.
 func (o *Observer) Begin(ctx context.Context, operation string) *Round {
-	isKnown := o.Baselines[operation] != nil || operation == schedule.AnyOperation && len(o.Baselines) > 0
+	isKnown := o.Baselines[operation] != nil
+	if operation == schedule.AnyOperation {
+		isKnown = len(o.Baselines) > 0
+	}
 	if o.Problem != "" || o.IsSpent || !isKnown {
 		o.giveUp()
 		return nil
@@ -87,7 +90,8 @@ func (r *Round) doubtAbout(attempts []attempt) func(sqlstate.Object) bool {
 	owed := r.owed
 	return func(table sqlstate.Object) bool {
 		isLate := slices.ContainsFunc(attempts, func(a attempt) bool { return slices.Contains(r.Baselines[a.ID].Late, table) })
-		return isLate && (isRecent || slices.Contains(owed, table))
+		mayBeOwed := isRecent || slices.Contains(owed, table)
+		return isLate && mayBeOwed
 	}
 }
 
@@ -174,9 +178,9 @@ func (r *Round) awaitEnd(ctx context.Context, subject attempt, open func(*sqlsta
 // differences lasts. One that has left a difference for that long, and has no worker to mend it, gets a second for the next.
 func (r *Round) patienceFor(subject attempt, difference string) time.Duration {
 	switch {
-	case r.lasting[difference] && !r.IsPromised:
+	case r.lasting[difference] && !r.IsGuaranteed:
 		return 0
-	case len(r.lasting) == 0, r.IsPromised, r.HasWorkers, r.repairs, r.mayWorkLater(subject):
+	case len(r.lasting) == 0, r.IsGuaranteed, r.HasWorkers, r.repairs, r.mayWorkLater(subject):
 		return r.limit()
 	}
 	return min(timerTime, r.Patience)

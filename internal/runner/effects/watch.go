@@ -71,7 +71,10 @@ func (o *Observer) watch(ctx context.Context, l limits, isEnough func(watch) boo
 		w.last = sample
 		w.took = at
 		left := min(l.total, w.lag()+l.quiet) - at
-		if left <= 0 || isEnough != nil && isEnough(w) {
+		if left <= 0 {
+			return w, nil
+		}
+		if isEnough != nil && isEnough(w) {
 			return w, nil
 		}
 		if o.IsOver() || !wait.Sleep(ctx, min(max(minPause, at/4), maxPause, left)) {
