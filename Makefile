@@ -247,8 +247,8 @@ test-long: ## run what .ci/run leaves out: sweeps, older releases, the race dete
 	@.ci/stages $(LONG_PARTS)
 
 # The targets that test-weekly runs. .github/workflows/weekly.yml gives each a job.
-WEEKLY_PARTS := test-accidents test-assertions test-commands test-containers test-judge test-junit test-kernel test-libraries \
-	test-liveness test-migrations test-protocols test-runtimes test-systems replay-bugs selftest
+WEEKLY_PARTS := test-accidents test-assertions test-commands test-containers test-half-done test-judge test-junit test-kernel \
+	test-libraries test-liveness test-migrations test-protocols test-runtimes test-systems replay-bugs selftest
 
 .PHONY: test-weekly
 test-weekly: ## run what test-long leaves out too: real services, clients, kernels and bugs; WEEKLY_PARTS selects some
@@ -324,6 +324,7 @@ $(TOOLS)/commands/installed: | deps
 	@python3 -m venv --clear $(@D)
 	@$(@D)/bin/pip install --quiet --disable-pip-version-check black==26.12.0 ruff==0.17.8 uv==0.14.0
 	@npm install --prefix $(@D) --no-audit --no-fund --silent prettier@3.10.3 eslint@8.57.1
+	@touch $(@D)/go.mod # or else the Go files of a package of npm would belong to this module
 	@touch $@
 
 .PHONY: test-commands

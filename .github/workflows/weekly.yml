@@ -21,6 +21,7 @@ jobs:
           - test-assertions
           - test-commands
           - test-containers
+          - test-half-done
           - test-judge
           - test-junit
           - test-kernel

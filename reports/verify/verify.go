@@ -157,6 +157,7 @@ func (r *Report) compare(summary document, err error, cycles *metrics.Summary, i
 		r.CampaignID = id
 	}
 	recorded, known := summary.get("overall_pass").(bool)
+	reasons, _ := summary.get("reasons").([]any)
 	problems := slices.Concat(summary.recordedProblems(), summary.disagreements("fault_spec", cycles))
 	problem := ""
 	switch {
@@ -168,6 +169,8 @@ func (r *Report) compare(summary document, err error, cycles *metrics.Summary, i
 		problem = reports.SummaryFile + " has no verdict"
 	case !recorded && isOverturned:
 		r.Remarks = append(r.Remarks, "the current checkers pass the cycles that the run did not pass")
+	case !recorded && summary.text("verdict") == metrics.Inconclusive.String() && len(reasons) > 0:
+		problem = fmt.Sprint("the run was inconclusive: ", reasons[0])
 	case !recorded:
 		problem = "the run recorded a failure that its other files do not show"
 	case len(problems) > 0:

@@ -85,6 +85,20 @@ func TestVerdictsOnADatabase(t *testing.T) {
 			"ignored log", onPostgres + "--fault kill --ignore 'let*' -- " + psql + "-c \"INSERT INTO letters VALUES (DEFAULT, 0, 'begun')\" -c " + raise,
 			pass, "4 of 4",
 		},
+		{
+			"a transfer in MyISAM", "--system mariadb --fault kill --fail-fast" + sh(mariadb+"-e 'CREATE TABLE IF NOT EXISTS t (n int) ENGINE=MyISAM; "+
+				"BEGIN; INSERT INTO t VALUES (1); INSERT INTO t VALUES (2); COMMIT'"),
+			fail, "table t has 3 rows in place of 2",
+		},
+		{
+			"a write in a SELECT", onPostgres + "--fault kill --fail-fast -- " + psql + "-c 'SELECT 1 INTO t' -c 'SELECT 2 INTO u'",
+			fail, `relation "t" already exists`,
+		},
+		{
+			"a skipped privilege",
+			onPostgres + "--fault kill --fail-fast" + sh(psql+"-c 'TABLE t' || "+psql+"-c 'CREATE TABLE t (n money)' -c 'REVOKE TEMP ON DATABASE postgres FROM PUBLIC'"),
+			fail, "database postgres has another definition",
+		},
 		{"no change", onPostgres + "-- " + psql + "-c 'DELETE FROM letters'", inconclusive, "changes nothing in the database"},
 		{"no commit", onPostgres + "-- true", inconclusive, "has not connected to the cluster"},
 		{"fault for files", onPostgres + "--fault power_cut -- true", usage, "kill, lost_connection, server_error"},

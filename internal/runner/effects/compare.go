@@ -33,6 +33,9 @@ func (c comparison) effect(found changes) history.Effect {
 		if part.State == history.PartTwice && q.Measure == rowsAdded && c.hasForeignRows(b, q, found) {
 			part.State = history.PartDone
 		}
+		if part.State == history.PartDone && isSecondRowChanged(b, c.subject, q, own, found) {
+			part.State = history.PartTwice
+		}
 		isDoubtful := c.isDoubtful != nil && c.isDoubtful(q.Table)
 		isCertain := part.State == history.PartMissing || !isDoubtful
 		if part.State != "" && isCertain && !slices.Contains(e.Parts, part) {
@@ -40,6 +43,18 @@ func (c comparison) effect(found changes) history.Effect {
 		}
 	}
 	return e
+}
+
+// isSecondRowChanged reports whether an update has hit twice as many older rows, as a repeated "take the next free seat" does. In a
+// table with new rows, their number says that.
+func isSecondRowChanged(b *baseline, a attempt, q quantity, own float64, found changes) bool {
+	newRows := quantity{Table: q.Table, Measure: rowsAdded}
+	countsCells := q.Measure == cellsSet || q.Measure == cellsFilled
+	if !countsCells || found[newRows] > 0 || b.Terms[newRows] != nil {
+		return false
+	}
+	whole, _ := b.expected(q, a, b.Steps)
+	return whole > 0 && isNear(own, 2*whole)
 }
 
 // hasForeignRows reports whether the surplus rows of a table are of another kind than those of the operation. Suppose that it always

@@ -47,7 +47,7 @@ type Config struct {
 	Retried []string
 	// Patience is the time in which the service must have finished an operation after a fault.
 	Patience time.Duration
-	// IsGuaranteed is set if a difference fails the cycle. Except has the tables that may differ.
+	// IsGuaranteed is set if a difference fails the cycle. Except has patterns for the tables and columns that may differ.
 	IsGuaranteed bool
 	Except       []string
 	// IsOver reports whether the search has no time left for a wait.
@@ -118,11 +118,7 @@ func (o *Observer) read(ctx context.Context) (*sqlstate.Sample, error) {
 	for _, table := range sample.Large {
 		o.leaveOut(history.LeftOut{Place: history.Place{Table: table.Table}, IsLarge: true})
 	}
-	for name := range sample.Tables {
-		if slices.Contains(o.Except, name.Table) {
-			delete(sample.Tables, name)
-		}
-	}
+	sample.Ignore(o.Except)
 	return sample, nil
 }
 

@@ -42,6 +42,15 @@ func deposit(times, status int) script {
 	}
 }
 
+// takeSeat takes the next free one, and a second one if it meets the fault.
+func takeSeat(s *shop, r request) int {
+	s.take()
+	if r.isHit {
+		s.take()
+	}
+	return 200
+}
+
 // order has a worker that needs half a second, or the given time after the fault.
 func order(delay time.Duration) script {
 	return func(s *shop, r request) int {
@@ -73,19 +82,21 @@ func TestEffectOfAFault(t *testing.T) {
 		except       []string
 		want, varies string
 	}{
-		"a retry is refused":     {script: signUp(true), want: "half done: addresses, retry failed"},
-		"a retry completes it":   {script: signUp(false)},
-		"an amount twice":        {script: deposit(2, 200), want: "done twice: accounts.amount"},
-		"twice, and an error":    {script: deposit(2, 503), want: "done twice: accounts.amount"},
-		"success without it":     {script: deposit(0, 200), want: "acknowledged, but incomplete: accounts.amount"},
-		"an error without it":    {script: deposit(0, 503)},
-		"an error with it":       {script: deposit(1, 503)},
-		"a job is lost":          {script: order(time.Hour), want: "acknowledged, but incomplete: payments"},
-		"a job is late":          {script: order(8 * time.Second)},
-		"a log is missing":       {script: loggedSignUp(always), want: "acknowledged, but incomplete: log"},
-		"that log is excepted":   {script: loggedSignUp(always), except: []string{"log"}},
-		"a log varies":           {script: loggedSignUp(func(n int) bool { return n%2 == 0 }), varies: "log"},
-		"a log varies only late": {script: loggedSignUp(func(n int) bool { return n < 12 }), varies: "log"},
+		"a retry is refused":      {script: signUp(true), want: "half done: addresses, retry failed"},
+		"a retry completes it":    {script: signUp(false)},
+		"an amount twice":         {script: deposit(2, 200), want: "done twice: accounts.amount"},
+		"twice, and an error":     {script: deposit(2, 503), want: "done twice: accounts.amount"},
+		"success without it":      {script: deposit(0, 200), want: "acknowledged, but incomplete: accounts.amount"},
+		"an error without it":     {script: deposit(0, 503)},
+		"an error with it":        {script: deposit(1, 503)},
+		"a second row is taken":   {script: takeSeat, want: "done twice: seats.amount"},
+		"that column is excepted": {script: deposit(2, 200), except: []string{"public.accounts.amount"}},
+		"a job is lost":           {script: order(time.Hour), want: "acknowledged, but incomplete: payments"},
+		"a job is late":           {script: order(8 * time.Second)},
+		"a log is missing":        {script: loggedSignUp(always), want: "acknowledged, but incomplete: log"},
+		"that log is excepted":    {script: loggedSignUp(always), except: []string{"log"}},
+		"a log varies":            {script: loggedSignUp(func(n int) bool { return n%2 == 0 }), varies: "log"},
+		"a log varies only late":  {script: loggedSignUp(func(n int) bool { return n < 12 }), varies: "log"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

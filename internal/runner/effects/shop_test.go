@@ -19,6 +19,7 @@ type shop struct {
 
 	started    time.Time
 	tables     map[string]map[string]int
+	taken      int // seats
 	jobs       []job
 	operations []history.Operation
 	requests   []request // of the operations
@@ -38,12 +39,21 @@ type request struct {
 
 func newShop(code script) *shop {
 	tables := map[string]map[string]int{"accounts": {"only": 1}, "users": {}, "addresses": {}, "orders": {}, "payments": {}, "log": {}}
+	tables["seats"] = map[string]int{}
+	for seat := range 50 {
+		tables["seats"][strconv.Itoa(seat)] = 0
+	}
 	return &shop{script: code, started: time.Now(), tables: tables}
 }
 
 func (s *shop) put(table, key string, amount int) { s.tables[table][key] = amount }
 
 func (s *shop) raise(amount int) { s.tables["accounts"]["only"] += amount }
+
+func (s *shop) take() {
+	s.put("seats", strconv.Itoa(s.taken), 1000+s.taken)
+	s.taken++
+}
 
 func (s *shop) has(table, key string) bool {
 	_, exists := s.tables[table][key]

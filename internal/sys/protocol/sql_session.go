@@ -35,6 +35,8 @@ type statement struct {
 	takesRows  bool // from the client, as COPY FROM does
 	isBoundary bool // it begins or aborts a transaction
 	mayCommit  bool // see Request
+	// hidesWrite is set if it may write although its name and effect are those of a read, as for SELECT INTO.
+	hidesWrite bool
 
 	risk       sqlRisk
 	hasSeveral bool   // it stands for a query with several statements
@@ -121,6 +123,7 @@ type sqlSession struct {
 	state    sqlState
 
 	isInTransaction bool // a write waits for a COMMIT
+	hasHiddenWrite  bool // in that transaction
 }
 
 func (s *sqlSession) lexer(query string) sqlLexer {
@@ -139,6 +142,7 @@ func (s *sqlSession) runQuery(query string) statement {
 	l := s.lexer(query)
 	l.nextStatement()
 	chosen := s.run(s.parseNext(&l))
+	chosen.mayCommit = chosen.mayCommit || s.dialect.hasCodeInComment(query)
 	for l.nextStatement() {
 		next := s.run(s.parseNext(&l))
 		mayCommit := chosen.mayCommit || next.mayCommit
@@ -183,6 +187,7 @@ func parseWithValues(l *sqlLexer) statement {
 	start := *l
 	s := parseStatement(l)
 	s.risk = riskOf(s, start)
+	s.hidesWrite = s.hidesWrite || hidesWrite(s, start)
 	if strings.Contains(s.name, "*") {
 		start.keepsValues = true
 		sent := parseStatement(&start).name

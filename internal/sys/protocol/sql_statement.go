@@ -143,6 +143,7 @@ type selectParts struct {
 	write      string // the main statement after a WITH
 	innerWrite string // the first one inside a WITH
 	hasEffect  bool
+	hasInto    bool
 }
 
 func parseSelect(l *sqlLexer) statement {
@@ -161,6 +162,8 @@ func parseSelect(l *sqlLexer) statement {
 			selectLists &^= 1 << depth
 			depth = max(0, depth-1)
 		case !token.isIdentifier():
+		case token.is("INTO") && isInList:
+			parts.hasInto = true
 		case token.is("SELECT"):
 			selectLists |= 1 << depth
 		case token.is("FROM") && isInList && !previous.is("DISTINCT"):
@@ -212,7 +215,7 @@ func (p *selectParts) statement() statement {
 	case p.hasEffect, p.function != "", p.lock != "":
 		return statement{name: name, effect: mayWrite}
 	}
-	return statement{name: name, effect: reads}
+	return statement{name: name, effect: reads, hidesWrite: p.hasInto}
 }
 
 // isPure reports whether a word before a parenthesis is a keyword, or a common function without an effect.

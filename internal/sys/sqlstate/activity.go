@@ -1,6 +1,10 @@
 package sqlstate
 
-import "context"
+import (
+	"context"
+	"strconv"
+	"strings"
+)
 
 // Activity counts the other clients of some servers.
 type Activity struct {
@@ -26,8 +30,10 @@ func ReadActivity(ctx context.Context, servers []Server) (sum Activity, err erro
 	return sum, nil
 }
 
-// Gaps makes each sequence skip values once, as a transaction does that is rolled back. Its zero value is ready for use.
+// Gaps makes each sequence skip values once, as a transaction does that is rolled back.
 type Gaps struct {
+	Size int
+
 	done map[Object]bool
 }
 
@@ -40,7 +46,7 @@ func (g *Gaps) Make(ctx context.Context, servers []Server) error {
 		statements := map[Object]string{}
 		err := s.query(ctx, s.sequences, func(row [][]byte) { statements[Object{Node: s.node, Name: string(row[0])}] = string(row[1]) })
 		for name, statement := range statements {
-			g.done[name] = g.done[name] || s.exec(ctx, statement) == nil
+			g.done[name] = g.done[name] || s.exec(ctx, strings.ReplaceAll(statement, "{gap}", strconv.Itoa(g.Size))) == nil
 		}
 		return err
 	})

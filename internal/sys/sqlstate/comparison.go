@@ -139,10 +139,7 @@ type columnPair struct {
 func pairColumns(table Object, want, got *Table) (pairs []columnPair) {
 	for i, column := range want.Columns {
 		if other := got.column(column.Name); other != nil {
-			name := table
-			name.Kind = KindColumn
-			name.Name = column.Name
-			pairs = append(pairs, columnPair{name: name, want: &want.Columns[i], got: other})
+			pairs = append(pairs, columnPair{name: table.column(column.Name), want: &want.Columns[i], got: other})
 		}
 	}
 	return pairs

@@ -75,11 +75,12 @@ const mysqlOwn = ` NOT IN ('mysql', 'sys', 'information_schema', 'performance_sc
 // mysqlQuoted is the name of the table of the row t for a query.
 const mysqlQuoted = "concat('`', replace(t.table_schema, '`', '``'), '`.`', replace(t.table_name, '`', '``'), '`')"
 
-// A sequence of MariaDB is a table too, but its one row is only its position.
+// A sequence of MariaDB is a table too, but its one row is only its position. A FLOAT is printed with six digits, unless it becomes a DOUBLE.
 const mysqlColumns = `SELECT t.table_schema, t.table_name, ` + mysqlQuoted + `, t.column_name,
 		t.column_key = 'PRI', t.extra LIKE '%auto_increment%' OR coalesce(t.column_default, '') LIKE 'nextval(%',
 		t.data_type IN ('tinyint', 'smallint', 'mediumint', 'int', 'bigint', 'decimal', 'float', 'double'),
-		t.data_type IN ('date', 'time', 'datetime', 'timestamp')
+		t.data_type IN ('date', 'time', 'datetime', 'timestamp'),
+		IF(t.data_type = 'float', ' + 0e0', '')
 	FROM information_schema.columns t WHERE t.table_schema` + mysqlOwn + `AND (t.table_schema, t.table_name) IN (
 		SELECT table_schema, table_name FROM information_schema.tables
 		WHERE table_schema` + mysqlOwn + `AND table_type IN ('BASE TABLE', 'SYSTEM VERSIONED'))`
@@ -89,7 +90,8 @@ func mysqlSchema() []string {
 		`SELECT schema_name, 'database', '', schema_name, default_collation_name FROM information_schema.schemata WHERE schema_name` + mysqlOwn,
 		`SELECT table_schema, 'table', table_name, '', concat_ws(' ', table_type, engine, table_collation, create_options, table_comment)
 			FROM information_schema.tables WHERE table_type <> 'VIEW' AND table_schema` + mysqlOwn,
-		`SELECT table_schema, 'view', table_name, '', view_definition FROM information_schema.views WHERE table_schema` + mysqlOwn,
+		`SELECT table_schema, 'view', table_name, '', concat_ws(' ', view_definition, security_type, check_option)
+			FROM information_schema.views WHERE table_schema` + mysqlOwn,
 		`SELECT table_schema, 'column', table_name, column_name,
 			concat_ws(' ', column_type, is_nullable, column_default, extra, collation_name, generation_expression, column_comment)
 			FROM information_schema.columns WHERE table_schema` + mysqlOwn,
@@ -103,6 +105,9 @@ func mysqlSchema() []string {
 			FROM information_schema.triggers WHERE trigger_schema` + mysqlOwn,
 		`SELECT routine_schema, 'function', '', routine_name, routine_definition FROM information_schema.routines WHERE routine_schema` + mysqlOwn,
 		`SELECT event_schema, 'event', '', event_name, event_definition FROM information_schema.events WHERE event_schema` + mysqlOwn,
+		`SELECT '', 'user', '', grantee, privilege_type FROM information_schema.user_privileges`,
+		`SELECT '', 'user', '', grantee, concat_ws(' ', privilege_type, table_schema) FROM information_schema.schema_privileges`,
+		`SELECT '', 'user', '', grantee, concat_ws(' ', privilege_type, table_schema, table_name) FROM information_schema.table_privileges`,
 	}
 }
 
@@ -114,13 +119,15 @@ func mysqlDialect() dialect {
 		begin:   "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; START TRANSACTION WITH CONSISTENT SNAPSHOT, READ ONLY",
 		columns: mysqlColumns,
 		schema:  mysqlSchema(),
-		size:    "SELECT sum(data_length + index_length) FROM information_schema.tables WHERE table_schema" + mysqlOwn,
+		unprotected: `SELECT count(*) FROM information_schema.tables JOIN information_schema.engines USING (engine)
+			WHERE transactions <> 'YES' AND table_type = 'BASE TABLE' AND table_schema` + mysqlOwn,
+		size: "SELECT sum(data_length + index_length) FROM information_schema.tables WHERE table_schema" + mysqlOwn,
 		sessions: `SELECT count(*), sum(command <> 'Sleep' OR id IN (SELECT trx_mysql_thread_id FROM information_schema.innodb_trx))
 			FROM information_schema.processlist WHERE id <> connection_id() AND command <> 'Daemon' AND user <> 'system user'`,
 		// MySQL shows no counter for a table that has never had a row.
 		sequences: `SELECT ` + mysqlQuoted + `, concat('SET lock_wait_timeout = 0; ', CASE t.table_type
 				WHEN 'SEQUENCE' THEN concat('DO NEXTVAL(', ` + mysqlQuoted + `, ')')
-				ELSE concat('ALTER TABLE ', ` + mysqlQuoted + `, ' AUTO_INCREMENT = ', coalesce(t.auto_increment, 1) + 7) END)
+				ELSE concat('ALTER TABLE ', ` + mysqlQuoted + `, ' AUTO_INCREMENT = ', coalesce(t.auto_increment, 1) + {gap}) END)
 			FROM information_schema.tables t WHERE t.table_schema` + mysqlOwn + `AND (t.table_type = 'SEQUENCE' OR (t.table_schema, t.table_name) IN (
 				SELECT table_schema, table_name FROM information_schema.columns WHERE extra LIKE '%auto_increment%' AND table_schema` + mysqlOwn + `))`,
 	}

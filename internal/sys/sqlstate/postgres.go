@@ -55,24 +55,29 @@ func (c postgresConnection) close() {
 const postgresRelations = `WITH r AS (
 	SELECT c.*, c.oid AS id, format('%I.%I', n.nspname, c.relname) AS quoted,
 		CASE n.nspname WHEN 'public' THEN c.relname::text ELSE n.nspname || '.' || c.relname END AS name
-	FROM (SELECT oid, relname, relnamespace, relkind, relpersistence, relispopulated, relrowsecurity, relowner, relacl, reloptions, relpartbound
+	FROM (SELECT oid, relname, relnamespace, relkind, relpersistence, relispopulated, relrowsecurity, relforcerowsecurity, relreplident,
+			relowner, relacl, reloptions, relispartition, relpartbound
 		FROM pg_class WHERE oid >= 16384 AND relpersistence <> 't') c
 	JOIN pg_namespace n ON n.oid = c.relnamespace AND n.nspname <> 'pg_toast') `
 
+// A partitioned table stands for its partitions, because the key or the time decides which of them gets a row.
 const postgresColumns = postgresRelations + `
-	SELECT current_database(), r.name, 'ONLY ' || r.quoted, a.attname,
+	SELECT current_database(), r.name, CASE r.relkind WHEN 'p' THEN '' ELSE 'ONLY ' END || r.quoted, a.attname,
 		EXISTS (SELECT FROM pg_index i WHERE i.indrelid = r.id AND i.indisprimary AND a.attnum = ANY (i.indkey))::int,
 		(a.attidentity <> '' OR coalesce(pg_get_expr(d.adbin, d.adrelid), '') LIKE 'nextval(%')::int,
-		(t.typcategory = 'N')::int, (t.typcategory = 'D')::int
+		(t.typcategory = 'N')::int, (t.typcategory = 'D')::int,
+		CASE WHEN 'money'::regtype IN (t.oid, t.typbasetype) THEN '::numeric' ELSE '' END
 	FROM r JOIN pg_attribute a ON a.attrelid = r.id AND a.attnum > 0 AND NOT a.attisdropped
 	JOIN pg_type t ON t.oid = a.atttypid
 	LEFT JOIN pg_attrdef d ON d.adrelid = r.id AND d.adnum = a.attnum
-	WHERE r.relkind IN ('r', 'm') AND r.relispopulated`
+	WHERE r.relkind IN ('r', 'm', 'p') AND r.relispopulated AND NOT r.relispartition`
 
 // An index that CREATE INDEX CONCURRENTLY has not finished differs only in indisvalid.
 const postgresSchema = postgresRelations + `SELECT current_database(), * FROM (
 	SELECT CASE relkind WHEN 'v' THEN 'view' WHEN 'S' THEN 'sequence' WHEN 'c' THEN 'type' ELSE 'table' END, name, '',
-		concat_ws(' ', relkind, relpersistence, relispopulated, relrowsecurity, relowner::regrole, relacl, reloptions,
+		concat_ws(' ', relkind, relpersistence, relispopulated, relrowsecurity, relforcerowsecurity, relreplident, relowner::regrole, relacl, reloptions,
+			(SELECT array_agg(inhparent::regclass ORDER BY inhseqno) FROM pg_inherits WHERE inhrelid = id),
+			(SELECT ROW(seqtypid::regtype, seqincrement, seqmin, seqmax, seqcycle) FROM pg_sequence WHERE seqrelid = id),
 			pg_get_expr(relpartbound, id), obj_description(id, 'pg_class'), CASE WHEN relkind IN ('v', 'm') THEN pg_get_viewdef(id) END)
 		FROM r WHERE relkind NOT IN ('i', 'I')
 	UNION ALL SELECT 'column', r.name, a.attname::text,
@@ -89,10 +94,25 @@ const postgresSchema = postgresRelations + `SELECT current_database(), * FROM (
 		FROM r JOIN pg_trigger t ON t.tgrelid = r.id AND t.tgisinternal AND t.tgenabled = 'D'
 	UNION ALL SELECT 'policy', r.name, p.polname::text,
 		concat_ws(' ', p.polcmd, pg_get_expr(p.polqual, r.id), pg_get_expr(p.polwithcheck, r.id)) FROM r JOIN pg_policy p ON p.polrelid = r.id
+	UNION ALL SELECT 'rule', r.name, w.rulename::text, pg_get_ruledef(w.oid)
+		FROM r JOIN pg_rewrite w ON w.ev_class = r.id AND w.rulename <> '_RETURN'
+	UNION ALL SELECT 'statistics', r.name, s.stxname::text, pg_get_statisticsobjdef(s.oid) FROM r JOIN pg_statistic_ext s ON s.stxrelid = r.id
+	UNION ALL SELECT 'publication', '', pubname::text,
+		concat_ws(' ', puballtables, (SELECT array_agg(prrelid::regclass::text ORDER BY prrelid::regclass::text) FROM pg_publication_rel WHERE prpubid = p.oid))
+		FROM pg_publication p
+	UNION ALL SELECT 'cast', '', castsource::regtype || ' to ' || casttarget::regtype, concat_ws(' ', castfunc::regprocedure, castcontext)
+		FROM pg_cast WHERE oid >= 16384
+	UNION ALL SELECT 'default privileges', '', 'of ' || defaclrole::regrole, concat_ws(' ', defaclnamespace::regnamespace, defaclobjtype, defaclacl)
+		FROM pg_default_acl
+	UNION ALL SELECT 'database', '', datname::text,
+		concat_ws(' ', datdba::regrole, datacl, (SELECT setconfig FROM pg_db_role_setting WHERE setdatabase = d.oid AND setrole = 0))
+		FROM pg_database d WHERE datname = current_database()
 	UNION ALL SELECT 'function', '', oid::regprocedure::text, concat_ws(' ', prorettype::regtype, prosecdef, proacl, prosrc)
 		FROM pg_proc WHERE oid >= 16384 AND pronamespace::regnamespace::text NOT LIKE 'pg\_temp%'
 	UNION ALL SELECT 'type', '', t.oid::regtype::text,
-		concat_ws(' ', t.typbasetype::regtype, (SELECT array_agg(enumlabel ORDER BY enumsortorder) FROM pg_enum WHERE enumtypid = t.oid))
+		concat_ws(' ', t.typbasetype::regtype, t.typnotnull, t.typdefault,
+			(SELECT array_agg(enumlabel ORDER BY enumsortorder) FROM pg_enum WHERE enumtypid = t.oid),
+			(SELECT array_agg(pg_get_constraintdef(oid) ORDER BY conname) FROM pg_constraint WHERE contypid = t.oid))
 		FROM pg_type t WHERE t.oid >= 16384 AND t.typtype IN ('d', 'e', 'r')
 	UNION ALL SELECT 'schema', '', nspname::text, concat_ws(' ', nspacl) FROM pg_namespace WHERE nspname NOT LIKE 'pg\_%'
 	UNION ALL SELECT 'extension', '', extname::text, extversion FROM pg_extension
@@ -115,6 +135,6 @@ func postgresDialect() dialect {
 		sessions: `SELECT count(*), count(*) FILTER (WHERE state <> 'idle') FROM pg_stat_activity
 			WHERE backend_type = 'client backend' AND application_name <> 'chaosctl'`,
 		sequences: postgresRelations + `SELECT current_database() || '.' || id,
-			format('SET lock_timeout = 50; SELECT count(nextval(%s)) FROM generate_series(1, 7)', id) FROM r WHERE relkind = 'S'`,
+			format('SET lock_timeout = 50; SELECT count(nextval(%s)) FROM generate_series(1, {gap})', id) FROM r WHERE relkind = 'S'`,
 	}
 }

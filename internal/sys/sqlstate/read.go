@@ -25,14 +25,16 @@ type dialect struct {
 
 	databases string // the names with which to connect; empty if one connection sees all
 	begin     string // a transaction with one snapshot
-	// columns gives the database, the table, its quoted name, the column, and then 0 or 1 for each flag of Column.
+	// columns gives the database, the table, its quoted name, the column, 0 or 1 for each flag of Column, and then its conversion.
 	columns string
 	// schema gives the database, the kind, the table, the name and the definition.
 	schema   []string
 	size     string // in bytes
 	sessions string // the number of other clients, and of those that run a statement or a transaction
-	// sequences gives the name of each sequence, and a statement that makes it skip values.
+	// sequences gives the name of each sequence, and a statement that makes it skip {gap} values.
 	sequences string
+	// unprotected counts the tables whose engine has no transactions. It is empty if there is no such engine.
+	unprotected string
 }
 
 func dialectOf(e Engine) dialect {
@@ -119,6 +121,21 @@ func CheckSize(ctx context.Context, servers []Server) error {
 	})
 }
 
+// LacksTransactions reports whether some table keeps each write at once, as one of MyISAM does.
+func LacksTransactions(ctx context.Context, servers []Server) (lacks bool, err error) {
+	err = eachDatabase(ctx, servers, func(s session) error {
+		if s.unprotected == "" {
+			return nil
+		}
+		numbers, err := s.numbers(ctx, s.unprotected)
+		if err == nil && numbers[0] > 0 {
+			lacks = true
+		}
+		return err
+	})
+	return lacks, err
+}
+
 // session is a connection with its dialect.
 type session struct {
 	connection
@@ -185,6 +202,7 @@ func (s session) listTables(ctx context.Context) (map[Object]*Table, error) {
 		}
 		flag := func(position int) bool { return string(row[position]) == "1" }
 		column := Column{Name: string(row[3]), IsKey: flag(4), IsGenerated: flag(5), IsNumber: flag(6), IsTime: flag(7)}
+		column.conversion = string(row[8])
 		tables[name].Columns = append(tables[name].Columns, column)
 	})
 	for _, t := range tables {
@@ -194,9 +212,12 @@ func (s session) listTables(ctx context.Context) (map[Object]*Table, error) {
 }
 
 func (s session) readRows(ctx context.Context, t *Table) error {
-	names := each.Map(t.Columns, func(c Column) string { return s.quote(c.Name) })
-	limit := MaxValues/len(names) + 1
-	return s.query(ctx, fmt.Sprintf("SELECT %s FROM %s LIMIT %d", strings.Join(names, ", "), t.quoted, limit), t.addRow)
+	return s.query(ctx, s.selectRows(t, MaxValues/len(t.Columns)+1), t.addRow)
+}
+
+func (d dialect) selectRows(t *Table, limit int) string {
+	names := each.Map(t.Columns, func(c Column) string { return d.quote(c.Name) + c.conversion })
+	return fmt.Sprintf("SELECT %s FROM %s LIMIT %d", strings.Join(names, ", "), t.quoted, limit)
 }
 
 // readSchema adds up the definitions of objects with one name, such as the columns of an index in MySQL.

@@ -3,10 +3,8 @@ package sqlstate
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
-	"strings"
-
-	"chaosctl/internal/sys/each"
 )
 
 // Limits of a Sampler, which must read all tables several times in a second.
@@ -39,6 +37,28 @@ func (t *SampledTable) AddRow(values [][]byte) {
 			number, _ := strconv.ParseFloat(string(value), 64) // NULL counts as 0
 			t.Numbers[i] = append(t.Numbers[i], number)
 		}
+	}
+}
+
+// Ignore removes the tables and columns that match some patterns. A column of a key stays, because it identifies the rows.
+func (s *Sample) Ignore(patterns []string) {
+	for name, table := range s.Tables {
+		if name.Matches(patterns) {
+			delete(s.Tables, name)
+			continue
+		}
+		for i, c := range slices.Backward(slices.Clone(table.Columns)) {
+			if !c.IsKey && name.column(c.Name).Matches(patterns) {
+				table.removeColumn(i)
+			}
+		}
+	}
+}
+
+func (t *SampledTable) removeColumn(i int) {
+	t.Columns = slices.Delete(t.Columns, i, i+1)
+	if t.Numbers != nil {
+		t.Numbers = slices.Delete(t.Numbers, i, i+1)
 	}
 }
 
@@ -152,7 +172,5 @@ func (s *Sampler) openDatabase(ctx context.Context, server Server, name string) 
 func (d *sampledDatabase) readTable(ctx context.Context, name Object) (*SampledTable, error) {
 	empty := d.tables[name]
 	table := &SampledTable{Table: Table{Columns: append([]Column{}, empty.Columns...)}}
-	names := each.Map(table.Columns, func(c Column) string { return d.quote(c.Name) })
-	text := fmt.Sprintf("SELECT %s FROM %s LIMIT %d", strings.Join(names, ", "), empty.quoted, MaxSampledRows+1)
-	return table, d.query(ctx, text, table.AddRow)
+	return table, d.query(ctx, d.selectRows(empty, MaxSampledRows+1), table.AddRow)
 }

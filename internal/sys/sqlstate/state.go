@@ -9,11 +9,14 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"path"
 	"strconv"
+	"strings"
 
 	"github.com/cespare/xxhash/v2"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/sys/each"
 )
 
 // Engine is a family of servers.
@@ -66,6 +69,35 @@ func (o Object) String() string {
 	return o.Kind + " " + cmp.Or(o.Name, o.Table)
 }
 
+// Matches reports whether one of some patterns, as for path.Match, names the table of an object, or the object as TABLE.COLUMN.
+// The name of the table may have its schema, or not.
+func (o Object) Matches(patterns []string) bool {
+	if o.Table == "" || len(patterns) == 0 {
+		return false
+	}
+	names := []string{o.Table, "public." + o.Table, o.Database + "." + o.Table}
+	if _, withoutSchema, hasSchema := strings.Cut(o.Table, "."); hasSchema {
+		names = []string{o.Table, withoutSchema}
+	}
+	if o.Kind == KindColumn {
+		names = append(names, each.Map(names, func(table string) string { return table + "." + o.Name })...)
+	}
+	for _, pattern := range patterns {
+		for _, name := range names {
+			if matches, _ := path.Match(pattern, name); matches { // a malformed pattern matches nothing
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func (o Object) column(name string) Object {
+	o.Kind = KindColumn
+	o.Name = name
+	return o
+}
+
 // Compare orders objects by their tables.
 func (o Object) Compare(other Object) int {
 	return cmp.Or(cmp.Compare(o.Table, other.Table), cmp.Compare(o.Name, other.Name), cmp.Compare(o.Kind, other.Kind),
@@ -101,6 +133,8 @@ type Column struct {
 	IsTime      bool
 	Cells       []Cell  // one for each row
 	Sum         float64 // if it is a number
+
+	conversion string // follows its name in a query, so that a number arrives with all its digits and nothing else
 }
 
 // Cell is the hash of a value.

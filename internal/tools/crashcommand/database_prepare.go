@@ -5,9 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path"
-	"slices"
-	"strings"
 	"time"
 
 	"chaosctl/internal/sys/sqlstate"
@@ -19,6 +16,7 @@ const (
 	FirstRunTimeout = 10 * time.Minute
 	// hangFactor times the duration of the first run must pass before a later one counts as hanging.
 	hangFactor = 10
+	firstGap   = 6
 )
 
 // prepare learns what undisturbed runs do to the database.
@@ -37,6 +35,9 @@ func (d *databaseSweep) prepare(ctx context.Context) (err error) {
 		return err
 	}
 	d.prepared = time.Now()
+	if err := d.findInstantCommits(ctx); err != nil {
+		return err
+	}
 	if err := d.requireUsable(d.once); err != nil {
 		return err
 	}
@@ -60,6 +61,21 @@ func (d *databaseSweep) prepare(ctx context.Context) (err error) {
 	if d.task.Check == "" && len(d.comparison.Differences(start, d.once.state)) == 0 {
 		d.report.Output = d.once.Output
 		return errors.New("the command changes nothing in the database that can be compared; let setup fill in data for it to work on")
+	}
+	return nil
+}
+
+// findInstantCommits lets each write of the first run count as a commit if a table has no transactions.
+func (d *databaseSweep) findInstantCommits(ctx context.Context) error {
+	lacksTransactions, err := sqlstate.LacksTransactions(ctx, d.task.Cluster.Servers)
+	if err != nil {
+		return fmt.Errorf("read the database: %w", err)
+	}
+	if lacksTransactions {
+		d.report.note("a table has an engine without transactions, such as MyISAM, so each write counts as a commit")
+		for i := range d.once.log.requests {
+			d.once.log.requests[i].mayCommit = true
+		}
 	}
 	return nil
 }
@@ -117,7 +133,8 @@ func (d *databaseSweep) runWithGaps(ctx context.Context) (*databaseRun, error) {
 	}
 	log := d.newLog()
 	if !d.needsItsIDs {
-		var gaps sqlstate.Gaps
+		d.gappedRuns++
+		gaps := sqlstate.Gaps{Size: firstGap + d.gappedRuns}                       // one size alone would not change id % size
 		log.afterMigration = func() { _ = gaps.Make(ctx, d.task.Cluster.Servers) } // the columns of sequences are left out in any case
 		log.afterMigration()
 	}
@@ -128,22 +145,6 @@ func (d *databaseSweep) runWithGaps(ctx context.Context) (*databaseRun, error) {
 // runs. Flyway and Doctrine note whole milliseconds, which are often equal.
 func bookkeeping() []string { return []string{"*migrations.batch", "*.execution_time"} }
 
-// isIgnored matches the patterns of --ignore against TABLE and TABLE.COLUMN, each with and without the schema.
 func (d *databaseSweep) isIgnored(o sqlstate.Object) bool {
-	_, withoutSchema, _ := strings.Cut(o.Table, ".")
-	var names []string
-	for _, table := range []string{o.Table, withoutSchema} {
-		if table != "" {
-			names = append(names, table)
-		}
-		if table != "" && o.Kind == sqlstate.KindColumn {
-			names = append(names, table+"."+o.Name)
-		}
-	}
-	return slices.ContainsFunc(append(bookkeeping(), d.task.Ignored...), func(pattern string) bool {
-		return slices.ContainsFunc(names, func(name string) bool {
-			matches, _ := path.Match(pattern, name) // the command line has checked the pattern
-			return matches
-		})
-	})
+	return o.Matches(append(bookkeeping(), d.task.Ignored...))
 }

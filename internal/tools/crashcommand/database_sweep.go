@@ -24,6 +24,7 @@ type databaseSweep struct {
 	once, twice *databaseRun // an undisturbed run, and a second one after it
 	hasRun      bool
 	needsItsIDs bool // the command fails if its sequences have gaps
+	gappedRuns  int
 	confirmed   []metrics.Signature
 	hasLearned  bool // since the last point
 }

@@ -262,7 +262,7 @@ func (r *Report) WhyUntried(fault string) string {
 	case fault == DiskFull && r.NeededBytes == 0:
 		return "no point: the command needs no new block"
 	case fault == ServerError && r.Checked+r.Unreached == r.Total && r.Total > 1:
-		return "no point: the command writes no row"
+		return "no point: no request of the command can get one"
 	case fault == DiskError && r.Checked+r.Unreached == r.Total && r.Total > 1:
 		return "no point: the command syncs no file"
 	}

@@ -33,7 +33,7 @@
     - [operations, "", "what the clients of an application [do](#operations); a list stands for `steps`"]
     - [invariants, "", "what must [stay true](#invariants) in an application"]
     - [all_or_nothing, "differences are listed", "`true` fails [half-done operations](half-done.md); `false` compares nothing"]
-    - [all_or_nothing.except, "", "tables that may differ; all others must not"]
+    - [all_or_nothing.except, "", "tables or columns that may differ; all others must not"]
     - [drivers, "", "[your own tests](#drivers), such as a k6 script"]
     - [queue, "", "a [partitioned log](#queue)"]
     - [watch, "", "a [change feed](#watch)"]
