@@ -12,7 +12,7 @@ import (
 // The first time that a difference lasts, so many undisturbed operations must keep their baseline, as far as they fit into controlTime.
 const (
 	leastControls = 2
-	mostControls  = 20
+	mostControls  = 100
 	controlTime   = 500 * time.Millisecond
 )
 

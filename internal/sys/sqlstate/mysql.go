@@ -43,7 +43,7 @@ func (c mysqlConnection) query(ctx context.Context, text string, row func([][]by
 	if err != nil {
 		return err
 	}
-	defer rows.Close()
+	defer func() { _ = rows.Close() }() // after an error, or for the second time
 	names, err := rows.Columns()
 	if err != nil {
 		return err
@@ -122,8 +122,8 @@ func mysqlDialect() dialect {
 		unprotected: `SELECT count(*) FROM information_schema.tables JOIN information_schema.engines USING (engine)
 			WHERE transactions <> 'YES' AND table_type = 'BASE TABLE' AND table_schema` + mysqlOwn,
 		size: "SELECT sum(data_length + index_length) FROM information_schema.tables WHERE table_schema" + mysqlOwn,
-		sessions: `SELECT count(*), sum(command <> 'Sleep' OR id IN (SELECT trx_mysql_thread_id FROM information_schema.innodb_trx))
-			FROM information_schema.processlist WHERE id <> connection_id() AND command <> 'Daemon' AND user <> 'system user'`,
+		sessions: `SELECT count(*) FROM information_schema.processlist
+			WHERE id <> connection_id() AND command <> 'Daemon' AND user <> 'system user'`,
 		// MySQL shows no counter for a table that has never had a row.
 		sequences: `SELECT ` + mysqlQuoted + `, concat('SET lock_wait_timeout = 0; ', CASE t.table_type
 				WHEN 'SEQUENCE' THEN concat('DO NEXTVAL(', ` + mysqlQuoted + `, ')')

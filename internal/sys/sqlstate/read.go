@@ -30,7 +30,7 @@ type dialect struct {
 	// schema gives the database, the kind, the table, the name and the definition.
 	schema   []string
 	size     string // in bytes
-	sessions string // the number of other clients, and of those that run a statement or a transaction
+	sessions string // the number of other clients
 	// sequences gives the name of each sequence, and a statement that makes it skip {gap} values.
 	sequences string
 	// unprotected counts the tables whose engine has no transactions. It is empty if there is no such engine.
@@ -47,13 +47,8 @@ func dialectOf(e Engine) dialect {
 // Read returns the schema and the data of some servers.
 func Read(ctx context.Context, servers []Server) (*State, error) {
 	state := &State{Schema: map[Object]Cell{}, Tables: map[Object]*Table{}}
-	return state, state.read(ctx, servers)
-}
-
-// ReadData is Read without the schema.
-func ReadData(ctx context.Context, servers []Server) (*State, error) {
-	state := &State{Tables: map[Object]*Table{}}
-	return state, state.read(ctx, servers)
+	err := state.read(ctx, servers)
+	return state, err
 }
 
 func (state *State) read(ctx context.Context, servers []Server) error {
@@ -73,9 +68,6 @@ func (state *State) read(ctx context.Context, servers []Server) error {
 			if state.values() > MaxValues {
 				return tooManyValues()
 			}
-		}
-		if state.Schema == nil {
-			return nil
 		}
 		return s.readSchema(ctx, state.Schema)
 	})
@@ -232,4 +224,21 @@ func (s session) readSchema(ctx context.Context, schema map[Object]Cell) error {
 		}
 	}
 	return nil
+}
+
+// CountSessions returns the number of other clients of some servers.
+func CountSessions(ctx context.Context, servers []Server) (sum int, err error) {
+	for _, server := range servers {
+		err := withSession(ctx, server, "", func(s session) error {
+			numbers, err := s.numbers(ctx, s.sessions)
+			if err == nil {
+				sum += numbers[0]
+			}
+			return err
+		})
+		if err != nil {
+			return sum, err
+		}
+	}
+	return sum, nil
 }

@@ -65,7 +65,7 @@ func (t *SampledTable) removeColumn(i int) {
 // CellOf returns the cell of a value.
 func CellOf(text string) Cell { return cellOf(append([]byte{}, text...)) }
 
-// Sampler reads the same servers again and again. Unlike ReadData, it keeps its connections and its list of tables until Close.
+// Sampler reads the same servers again and again. Unlike Read, it keeps its connections and its list of tables until Close.
 type Sampler struct {
 	Servers []Server
 

@@ -112,7 +112,7 @@ const (
 
 // State is the content of some servers at one moment. It has no positions of sequences.
 type State struct {
-	Schema map[Object]Cell // the hashes of the definitions; nil from ReadData
+	Schema map[Object]Cell // the hashes of the definitions
 	Tables map[Object]*Table
 }
 

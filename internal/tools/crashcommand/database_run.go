@@ -45,9 +45,9 @@ func (d *databaseSweep) runCommand(ctx context.Context, p Point, log *requestLog
 	x.ignoresFiles = true
 	passage := d.space.gateway.open(log.observe)
 	var rule *proxy.ActiveRule
-	var before sqlstate.Activity
+	var before int // sessions
 	if p.Fault != "" {
-		before, _ = sqlstate.ReadActivity(ctx, servers) // the read of the state reports a failure
+		before, _ = sqlstate.CountSessions(ctx, servers) // the read of the state reports a failure
 		rule = passage.proxy.Apply(ruleOf(p, log, x))
 		running, ended := context.WithCancel(ctx)
 		defer ended()
@@ -95,14 +95,14 @@ func ruleOf(p Point, log *requestLog, x *execution) proxy.Rule {
 }
 
 // awaitEndOfSessions keeps the next run from meeting the locks of the last one. It gives up if other nodes have opened sessions meanwhile.
-func awaitEndOfSessions(ctx context.Context, servers []sqlstate.Server, before sqlstate.Activity) {
+func awaitEndOfSessions(ctx context.Context, servers []sqlstate.Server, before int) {
 	const interval = 5 * time.Millisecond
 	ctx, cancel := context.WithTimeout(ctx, sessionPatience)
 	defer cancel()
 	_ = cluster.Await(ctx, interval, func(ctx context.Context) error {
-		now, err := sqlstate.ReadActivity(ctx, servers)
-		if err == nil && now.Sessions > before.Sessions {
-			return fmt.Errorf("%d sessions are left", now.Sessions)
+		now, err := sqlstate.CountSessions(ctx, servers)
+		if err == nil && now > before {
+			return fmt.Errorf("%d sessions are left", now)
 		}
 		return err
 	})

@@ -6,30 +6,6 @@ import (
 	"strings"
 )
 
-// Activity counts the other clients of some servers.
-type Activity struct {
-	Sessions int
-	Busy     int // those that run a statement, or are in a transaction
-}
-
-// ReadActivity returns the activity at this moment.
-func ReadActivity(ctx context.Context, servers []Server) (sum Activity, err error) {
-	for _, server := range servers {
-		err := withSession(ctx, server, "", func(s session) error {
-			numbers, err := s.numbers(ctx, s.sessions)
-			if err == nil {
-				sum.Sessions += numbers[0]
-				sum.Busy += numbers[1]
-			}
-			return err
-		})
-		if err != nil {
-			return sum, err
-		}
-	}
-	return sum, nil
-}
-
 // Gaps makes each sequence skip values once, as a transaction does that is rolled back.
 type Gaps struct {
 	Size int
