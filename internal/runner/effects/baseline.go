@@ -49,9 +49,11 @@ type baseline struct {
 type term struct {
 	Factor float64
 	Number string // as in attempt.numbers; empty for a constant
+	// IsUnknown marks the change of a worker before the last step. Waiting for it after each step would delay the first fault by seconds.
+	IsUnknown bool
 }
 
-// expected returns the change after some steps of an attempt. It is unknown if the attempt lacks the number.
+// expected returns the change after some steps of an attempt. It is also unknown if the attempt lacks the number.
 func (b *baseline) expected(q quantity, a attempt, steps int) (n float64, isKnown bool) {
 	terms := b.Terms[q]
 	if steps == 0 || terms == nil {
@@ -59,7 +61,7 @@ func (b *baseline) expected(q quantity, a attempt, steps int) (n float64, isKnow
 	}
 	t := terms[min(steps, b.Steps)-1]
 	if t.Number == "" {
-		return t.Factor, true
+		return t.Factor, !t.IsUnknown
 	}
 	number, isKnown := a.numbers[t.Number]
 	return t.Factor * number, isKnown
@@ -75,17 +77,22 @@ type run struct {
 }
 
 // newBaseline also returns the tables that it leaves out: those whose rows vary, and those without any regular change.
-func newBaseline(runs []run) (b *baseline, varying []sqlstate.Object) {
+// The late quantities have changed after a response.
+func newBaseline(runs []run, late map[quantity]bool) (b *baseline, varying []sqlstate.Object) {
 	b = &baseline{Steps: len(runs[0].changes), Terms: map[quantity][]term{}}
-	seen := changes{}
+	seen := map[quantity]bool{}
 	for _, r := range runs {
-		for _, c := range r.changes {
-			maps.Copy(seen, c)
+		for step, c := range r.changes {
+			for q := range c {
+				if !late[q] || step == b.Steps-1 {
+					seen[q] = true
+				}
+			}
 		}
 	}
 	isRegular := map[sqlstate.Object]bool{}
 	for q := range seen {
-		terms, fits := fitSteps(q, runs)
+		terms, fits := fitSteps(q, runs, late[q])
 		switch {
 		case fits:
 			b.Terms[q] = terms
@@ -103,8 +110,13 @@ func newBaseline(runs []run) (b *baseline, varying []sqlstate.Object) {
 	return b, slices.Compact(varying)
 }
 
-func fitSteps(q quantity, runs []run) (terms []term, fits bool) {
-	for step := range runs[0].changes {
+func fitSteps(q quantity, runs []run, isLate bool) (terms []term, fits bool) {
+	steps := len(runs[0].changes)
+	for step := range steps {
+		if isLate && step < steps-1 {
+			terms = append(terms, term{IsUnknown: true})
+			continue
+		}
 		t, fits := fit(q, runs, step)
 		if !fits {
 			return nil, false

@@ -126,7 +126,7 @@ func (c comparison) state(b *baseline, q quantity, found float64) history.PartSt
 		steps = b.Steps
 		start = 0
 	}
-	before, _ := b.expected(q, c.subject, start)
+	before, isStartKnown := b.expected(q, c.subject, start)
 	whole, isKnown := b.expected(q, c.subject, steps)
 	peak := 0.0 // a later step may remove a row that an earlier one has added
 	for step := range steps {
@@ -134,7 +134,7 @@ func (c comparison) state(b *baseline, q quantity, found float64) history.PartSt
 		peak = max(peak, n)
 	}
 	switch {
-	case !isKnown:
+	case !isKnown, !isStartKnown:
 		return ""
 	case q.Measure == amountAdded: // the rows show the rest. A sum of 1 is mostly a count of attempts or a version.
 		if whole > 1 && isNear(found, 2*whole) {
@@ -223,11 +223,15 @@ func (c comparison) isWholeTwice(failed comparison, found changes) bool {
 	b := c.Baselines[c.subject.ID]
 	rest := changes{}
 	for q := range b.Terms {
-		before, _ := b.expected(q, failed.subject, failed.subject.steps-1)
-		whole, _ := b.expected(q, failed.subject, failed.subject.steps)
-		rest[q] = found[q] - (whole - before)
-		if q.Measure == columnChanged {
+		before, isStartKnown := b.expected(q, failed.subject, failed.subject.steps-1)
+		whole, isEndKnown := b.expected(q, failed.subject, failed.subject.steps)
+		switch {
+		case q.Measure == columnChanged:
 			rest[q] = found[q]
+		case isStartKnown && isEndKnown:
+			rest[q] = found[q] - (whole - before)
+		default:
+			rest[q], _ = b.expected(q, c.subject, b.Steps)
 		}
 	}
 	return c.effect(rest).Kind() == ""

@@ -64,6 +64,19 @@ func order(delay time.Duration) script {
 	}
 }
 
+// checkOut has two steps, each with work for later. The second one fails at once if it meets the fault.
+func checkOut(s *shop, r request) int {
+	s.put("orders", r.key, 0)
+	s.later(500*time.Millisecond, func() { s.put("log", r.key+" ordered", 0) })
+	s.beginStep()
+	if r.isHit {
+		return 503
+	}
+	s.put("payments", r.key, 0)
+	s.later(500*time.Millisecond, func() { s.put("log", r.key+" paid", 0) })
+	return 200
+}
+
 // loggedSignUp loses its log under the fault. It logs for the operations that the function selects.
 func loggedSignUp(isLogged func(number int) bool) script {
 	return func(s *shop, r request) int {
@@ -92,6 +105,7 @@ func TestEffectOfAFault(t *testing.T) {
 		"a second row is taken":   {script: takeSeat, want: "done twice: seats.amount"},
 		"that column is excepted": {script: deposit(2, 200), except: []string{"public.accounts.amount"}},
 		"a job is lost":           {script: order(time.Hour), want: "acknowledged, but incomplete: payments"},
+		"a second step fails":     {script: checkOut},
 		"a job is late":           {script: order(8 * time.Second)},
 		"a log is missing":        {script: loggedSignUp(always), want: "acknowledged, but incomplete: log"},
 		"that log is excepted":    {script: loggedSignUp(always), except: []string{"log"}},

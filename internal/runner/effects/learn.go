@@ -148,7 +148,7 @@ func (o *Observer) sendAll(ctx context.Context) {
 
 // learnOperation leaves an operation without a baseline if the service keeps declining it.
 func (o *Observer) learnOperation(ctx context.Context, name string) error {
-	l := learner{Observer: o, name: name}
+	l := learner{Observer: o, name: name, isLate: map[quantity]bool{}}
 	var runs []run
 	var began time.Time
 	hasTimeForMore := func() bool { return len(runs) < mostRuns && time.Since(began) < learningTime }
@@ -159,7 +159,6 @@ func (o *Observer) learnOperation(ctx context.Context, name string) error {
 			return err
 		case r.changes != nil:
 			runs = append(runs, r)
-		case r.isAcknowledged():
 		case failures == maxFailedRuns:
 			o.Unlearned = append(o.Unlearned, name)
 			return nil
@@ -173,7 +172,7 @@ func (o *Observer) learnOperation(ctx context.Context, name string) error {
 			began = time.Now()
 		}
 	}
-	b, varying := newBaseline(runs)
+	b, varying := newBaseline(runs, l.isLate)
 	b.Late = l.late
 	o.Baselines[name] = b
 	for _, table := range varying {
@@ -189,8 +188,8 @@ func (o *Observer) prepare(ctx context.Context) error {
 	return err
 }
 
-// learner runs one operation. Its first two runs wait until the database is quiet. The later ones wait only for the changes that all
-// earlier ones have had in common.
+// learner runs one operation. Its first run waits until the database is quiet. The later ones end as soon as they have the late changes
+// that all earlier ones have had in common.
 type learner struct {
 	*Observer
 
@@ -198,9 +197,10 @@ type learner struct {
 	runs   int
 	common changes
 	late   []sqlstate.Object
+	isLate map[quantity]bool
 }
 
-// run returns no changes for an attempt that has failed, or whose steps did not wait for their work.
+// run returns no changes for an attempt that has failed.
 func (l *learner) run(ctx context.Context) (run, error) {
 	before, err := l.read(ctx)
 	if err != nil {
@@ -208,12 +208,8 @@ func (l *learner) run(ctx context.Context) (run, error) {
 	}
 	var all []changes
 	var stepErr error
-	var stepQuiet time.Duration
-	if len(l.late) > 0 {
-		stepQuiet = l.Quiet
-	}
 	observed := steps.Observe(ctx, func() {
-		w, err := l.watch(ctx, quietFor(stepQuiet), nil)
+		w, err := l.watch(ctx, quietFor(min(l.Quiet, minQuiet)), nil)
 		if err != nil {
 			stepErr = err
 			return
@@ -225,8 +221,7 @@ func (l *learner) run(ctx context.Context) (run, error) {
 		return r, stepErr
 	}
 	whole, err := l.awaitWork(ctx, before)
-	hasHurriedSteps := len(all) > 0 && stepQuiet == 0 && len(l.late) > 0
-	if err == nil && !hasHurriedSteps {
+	if err == nil {
 		r.changes = append(all, whole)
 	}
 	return r, err
@@ -237,9 +232,7 @@ func (l *learner) awaitWork(ctx context.Context, before *sqlstate.Sample) (chang
 	if l.runs > 0 && len(l.late) == 0 {
 		quiet = min(quiet, minQuiet)
 	}
-	w, err := l.watch(ctx, quietFor(quiet), func(w watch) bool {
-		return l.runs > 1 && len(intersect(l.common, changesBetween(before, w.last))) == len(l.common)
-	})
+	w, err := l.watch(ctx, quietFor(quiet), func(w watch) bool { return l.hasUsualWork(changesBetween(before, w.last)) })
 	if err != nil {
 		return nil, err
 	}
@@ -249,12 +242,29 @@ func (l *learner) awaitWork(ctx context.Context, before *sqlstate.Sample) (chang
 		}
 	}
 	whole := changesBetween(before, w.last)
+	prompt := changesBetween(before, w.first)
+	for _, q := range slices.Concat(sortedQuantities(whole), sortedQuantities(prompt)) {
+		l.isLate[q] = l.isLate[q] || !isNear(prompt[q], whole[q])
+	}
 	if l.runs == 0 {
 		l.common = whole
 	}
 	l.common = intersect(l.common, whole)
 	l.runs++
 	return whole, nil
+}
+
+// hasUsualWork is false until it is known which changes are late. A text may be new in each run, so the second run ignores texts.
+func (l *learner) hasUsualWork(found changes) bool {
+	if l.runs > 1 {
+		return len(intersect(l.common, found)) == len(l.common)
+	}
+	for q, isLate := range l.isLate {
+		if isLate && q.Measure != cellsSet && !isNear(found[q], l.common[q]) {
+			return false
+		}
+	}
+	return len(l.late) > 0
 }
 
 func intersect(a, b changes) changes {

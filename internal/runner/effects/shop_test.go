@@ -6,9 +6,11 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"chaosctl/internal/sys/sqlstate"
+	"chaosctl/internal/sys/steps"
 	"chaosctl/metrics/history"
 )
 
@@ -16,6 +18,8 @@ import (
 type shop struct {
 	script   script
 	hitsNext bool
+	steps    int    // that the running operation has begun
+	between  func() // may be nil
 
 	started    time.Time
 	tables     map[string]map[string]int
@@ -40,7 +44,7 @@ type request struct {
 func newShop(code script) *shop {
 	tables := map[string]map[string]int{"accounts": {"only": 1}, "users": {}, "addresses": {}, "orders": {}, "payments": {}, "log": {}}
 	tables["seats"] = map[string]int{}
-	for seat := range 50 {
+	for seat := range 200 {
 		tables["seats"][strconv.Itoa(seat)] = 0
 	}
 	return &shop{script: code, started: time.Now(), tables: tables}
@@ -49,6 +53,13 @@ func newShop(code script) *shop {
 func (s *shop) put(table, key string, amount int) { s.tables[table][key] = amount }
 
 func (s *shop) raise(amount int) { s.tables["accounts"]["only"] += amount }
+
+func (s *shop) beginStep() {
+	s.steps++
+	if s.between != nil {
+		s.between()
+	}
+}
 
 func (s *shop) take() {
 	s.put("seats", strconv.Itoa(s.taken), 1000+s.taken)
@@ -91,7 +102,11 @@ func (s *shop) newRequest() request {
 	return request{key: fmt.Sprint("key", number), number: number, amount: 2 + number*7%13}
 }
 
-func (s *shop) Send(context.Context, string) history.Operation { return s.perform(s.newRequest()) }
+func (s *shop) Send(ctx context.Context, _ string) history.Operation {
+	s.between = steps.Observer(ctx)
+	defer func() { s.between = nil }()
+	return s.perform(s.newRequest())
+}
 
 func (s *shop) Repeat(_ context.Context, like history.Operation) history.Operation {
 	r := s.newRequest()
@@ -107,8 +122,10 @@ func (s *shop) perform(r request) history.Operation {
 	r.isHit = s.hitsNext
 	s.hitsNext = false
 	time.Sleep(time.Millisecond) // on the fake clock, so that operations end at different times
-	op := history.Operation{Index: len(s.operations), ID: "op", Key: r.key, Data: fmt.Sprintf(`{"body": {"amount": %d}}`, r.amount)}
+	op := history.Operation{Index: len(s.operations), ID: "op", Key: r.key}
+	s.steps = 1
 	op.Code = s.script(s, r)
+	op.Data = fmt.Sprintf(`{"body": {"amount": %d}, "steps": [%s{}]}`, r.amount, strings.Repeat("{}, ", s.steps-1))
 	op.Outcome = history.OK
 	if op.Code != 200 {
 		op.Outcome = history.Refused

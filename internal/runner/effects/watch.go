@@ -1,6 +1,7 @@
 package effects
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -25,8 +26,8 @@ const (
 
 // watch is a series of samples.
 type watch struct {
-	last *sqlstate.Sample
-	took time.Duration // until the last sample
+	first, last *sqlstate.Sample
+	took        time.Duration // until the last sample
 	// moments has the times, from the first sample, at which each table was seen to have changed.
 	moments map[sqlstate.Object][]time.Duration
 }
@@ -68,6 +69,7 @@ func (o *Observer) watch(ctx context.Context, l limits, isEnough func(watch) boo
 				w.moments[table] = append(w.moments[table], at)
 			}
 		}
+		w.first = cmp.Or(w.first, sample)
 		w.last = sample
 		w.took = at
 		left := min(l.total, w.lag()+l.quiet) - at
