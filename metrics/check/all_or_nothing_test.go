@@ -14,6 +14,7 @@ func TestAllOrNothing(t *testing.T) {
 		}
 		effect := history.Effect{Operation: "signup", IsAcknowledged: isAcknowledged, Parts: parts}
 		return func(h *history.History) {
+			h.Expectations.Family = history.Applications
 			h.Database = &history.Database{IsGuaranteed: true, Compared: 1, Effects: []history.Effect{effect}, LeftOut: leftOut}
 		}
 	}

@@ -131,6 +131,8 @@ func cases() map[string]struct {
 			h.ResponseChecks = []history.ResponseCheck{{Request: "read", Always: true, Responses: 9, Wrong: 1, At: 220 * ms, Error: ".ok is not true"}}
 		}, want{timeline.Audit, 220 * ms}},
 		"all_or_nothing": {func(h *history.History) {
+			h.Expectations.Family = history.Applications
+			h.Observations = nil
 			op := write(h, "pay", "1", 0, 220*ms)
 			parts := []history.Part{{Place: history.Place{Table: "payments"}, State: history.PartTwice}}
 			effect := history.Effect{Operation: "pay", Index: op.Index, Ended: 230 * ms, Parts: parts}

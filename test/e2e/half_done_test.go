@@ -35,7 +35,11 @@ func TestHalfDoneOperationFailsUntilItIsFixed(t *testing.T) {
 	if want := "signup is half done if the response to api → db: INSERT INTO users is lost"; f.Title != want {
 		t.Errorf("the title is %q, want %q", f.Title, want)
 	}
-	p.wantReplay(0, metrics.Fixed, f.Reproducer, "--set", "bugs=none", "--cycles", "1")
+	p.wantReplay(1, metrics.SameFailure, f.Reproducer, "--cycles", "1")
+	fixed := p.wantReplay(3, metrics.Unproven, f.Reproducer, "--set", "bugs=none", "--cycles", "1")
+	if fixed.Database.Compared != 1 || len(fixed.Database.Differences) > 0 {
+		t.Errorf("after the fix, the comparison is %+v", fixed.Database)
+	}
 }
 
 func TestDifferenceInADatabaseIsListed(t *testing.T) {
