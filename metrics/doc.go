@@ -8,8 +8,9 @@
 //
 //  1. Each checker judges the history of a cycle, and returns a [Finding]. One bug often fails several checkers.
 //  2. [NewRecord] turns the failed findings into one [Symptom] for each failure (symptomsOf). A crash or an outage takes its title and
-//     signature from its kind and the service's own message. Any other symptom takes them from its finding. A finding that only
-//     follows from another failure gets no symptom, and is listed in Symptom.Following.
+//     signature from its kind and the service's own message. So does an assertion. Any other symptom takes them from its finding,
+//     but a stale read or a returning delete can count as divergence or data loss. A finding that only follows from another failure
+//     gets no symptom, and is listed in Symptom.Following.
 //  3. If the history links a symptom to a request that a fault has hit, the title gains that request and its outcome (traced,
 //     Symptom.interruptedBy). If several requests may be the cause, the symptom keeps them as [Candidates].
 //  4. The campaign runs trials: extra cycles with fewer or milder faults. It stores their results as a [Diagnosis]. A [Narrowing] says
@@ -17,8 +18,10 @@
 //  5. [Record.Failures] applies these results. A narrowing adds the request to the title, as in step 3. The smallest trial that has
 //     failed supplies the final title and the cause (attributed). Without a trial, the title stays, and the cause lists the faults
 //     before the symptom.
-//  6. The summary counts the symptoms with one signature and scope as one [Failure]. It takes the title of the simplest cycle among
-//     them (failureCounter). Reports print [Failure.Headline], which adds the scope to the title.
+//  6. The summary counts the symptoms with one signature and scope as one [Failure], and known ones apart from new ones. It takes
+//     the title of one example: a cycle that is traced to a request, or else the simplest one (failureCounter). [Failure.Headline] adds
+//     the old writes, the disk or the operation of the scope. The one-screen result joins related failures into a problem, and
+//     derives its title from theirs (package problem).
 //
 // The signature is fixed in step 2. The later steps can change the title and the scope, but never the signature.
 //

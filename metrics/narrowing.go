@@ -108,7 +108,9 @@ func (n Narrowing) guiltyOf(c Candidates) (guilty []Interruption) {
 			}
 		}
 	}
-	if len(guilty) == 0 && c.Hit != nil && n.clearsAllBut(c.Hit.Request, c.Requests) { // its bug may need other operations beside it
+	// If all other candidates are harmless, the request that was hit is guilty, although its trial has passed. Its bug may need other
+	// operations beside it.
+	if len(guilty) == 0 && c.Hit != nil && n.clearsAllBut(c.Hit.Request, c.Requests) {
 		return []Interruption{*c.Hit}
 	}
 	return guilty

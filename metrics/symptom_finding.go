@@ -43,7 +43,8 @@ func (all *symptoms) addFindings(deciding []Finding, faults []history.FaultWindo
 		s := symptomOfFinding(f, deciding)
 		switch differences := findingOf(deciding, "divergence"); {
 		case s.Signature != staleRead && s.Signature != resurrection:
-		case sharesKeys(f, differences) || len(differences.Keys) == MaxKeys: // the workload decides how a missed change shows
+		case sharesKeys(f, differences) || len(differences.Keys) == MaxKeys:
+			// The nodes differ in the same key, or their list is too long to tell. The workload only decides how that shows.
 			s.Signature = divergence
 			s.Title = symptomKindOf(differences).title
 		case followsRestart(f, faults) && hasFailed(deciding, "version_divergence"): // the restarted node counts versions differently

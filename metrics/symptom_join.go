@@ -23,7 +23,8 @@ func withoutConsequences(m *model.Model, all symptoms, deciding []Finding) sympt
 }
 
 func leadsTo(m *model.Model, deciding []Finding, cause, s Symptom) bool {
-	if s.Operation != "" { // a watcher that waits beyond the end of a feed which has forgotten its events gets none
+	if s.Operation != "" {
+		// An outage of watch follows from a broken watch guarantee: if a feed has lost events, its watchers wait for them in vain.
 		return findingOf(deciding, cause.Checker).Guarantee == s.Operation && s.Operation == "watch"
 	}
 	missing := missingOf(m, s)

@@ -58,7 +58,8 @@ func traced(m *model.Model, s Symptom) []Symptom {
 	if all, areLinked := t.byOperations(tasks); areLinked {
 		return all
 	}
-	// One hit may also damage later operations. Under load, so may anything else.
+	// A fault may damage a later operation than the one that it has hit. So its request is blamed, and marked as unlinked, if one
+	// operation ran alone and no failed one had returned before the fault. Under load, there would be too many other explanations.
 	isEarlier := func(task model.Task) bool { return task[0].Returned < t.suspects[0].InjectStarted }
 	if blamed := t.byFaults(); blamed.Interruption != nil && t.isOneRound() && !slices.ContainsFunc(tasks, isEarlier) {
 		s = blamed
@@ -143,7 +144,8 @@ func (t tracer) byOperations(tasks []model.Task) (all []Symptom, areLinked bool)
 		own := slices.DeleteFunc(slices.Clone(interrupted), func(r *history.Request) bool { return !t.IsOwn(r, task) })
 		keyless := slices.DeleteFunc(slices.Clone(interrupted), func(r *history.Request) bool { return !t.MayServe(r, task) })
 		linked := preferring(keyless, isRecent)
-		if len(own) > 0 { // its own request may be harmless, if a worker's has lost the job later
+		if len(own) > 0 {
+			// The operation's own request may be harmless. So recent hits at a worker that may serve the operation are suspects too.
 			rivals := slices.DeleteFunc(keyless, func(r *history.Request) bool {
 				return r.Outcome == "" || !isRecent[r] || t.m.Roles.Of(r.From).Serves
 			})

@@ -193,7 +193,7 @@ func isInvariant(f metrics.Failure) bool {
 	return f.Signature == metrics.Signature("invariant: "+f.Checker)
 }
 
-// titleOf leaves the disk to DescribeFaults.
+// titleOf returns the title of a group of failures. It does not mention the disk, which DescribeFaults does.
 func titleOf(group []metrics.Failure) string {
 	first := group[0]
 	var invariants, operations []string

@@ -4,7 +4,8 @@
 // # Terms
 //
 //   - A target is one fault at one place, such as "pause the database" or "lose the response to COMMIT".
-//   - A try is one use of a target. It is a hit if the fault had an effect, and a miss otherwise.
+//   - A try is one use of a target. It is a hit if the fault had an effect, and a miss otherwise. The test of a guarantee may also need
+//     its cycle to pass (target.needsPass).
 //   - A move holds the faults of one try. Most moves are one round of a schedule.
 //   - A chain is a cycle whose moves follow each other without a wait for full recovery.
 //   - A burst is the number of changes that the clients send in a round.
@@ -24,15 +25,18 @@
 //
 //  1. Generator.nextCycle leaves out the targets that need more time than remains. Apart from first tries, it also tends to leave out
 //     the kinds of fault that keep repeating a failure (repeatCounts).
-//  2. table.next takes the highest priority that a remaining target has: the sweep, then the tests of guarantees, then the other first
-//     tries. A target loses its priority with its first hit, or after maxMisses misses. Targets without a priority are tried "in
-//     depth", again and again.
+//  2. table.next takes the highest priority that a remaining target has: the sweep, then the tests of guarantees in a fixed order,
+//     then some silent faults, then the other first tries. A target has no priority while a try is pending, and loses it with its
+//     first hit or after a few misses (target.urgency). Targets without a priority are tried "in depth", again and again, unless they
+//     are meant for one try.
 //  3. branch.choose decides between the targets of that priority. From the root down, it enters the branch that has had the least time
-//     for its share. Tuning holds the shares. Rank and then the seed break ties. For an application, table.choose also counts the time
-//     that the try would take.
-//  4. writeChain makes the chosen target the first move of a cycle. It adds further targets of the same activity and setup, chosen as
-//     in step 3. Each target's write function turns it into faults with nodes, parameters and durations.
+//     for its share. Tuning holds the shares. Rank and then the seed break ties. For a surveyed service with different roles, the
+//     other first tries form one group, and table.choose also counts the time that each would take.
+//  4. writeChain makes the chosen target the first move of a cycle. It adds further targets of the same activity and setup, also with
+//     branch.choose. A chain that began with a first try prefers other first tries. Each target's write function turns it into faults
+//     with nodes, parameters and durations.
 //  5. book charges the estimated time of each move to its target and to the branches above it, so the next choice goes elsewhere.
+//     The nth try of a target costs n times as much, unless its parameters are drawn anew. Some waits count only in part.
 //  6. When the cycle has run, Generator.Learn corrects these charges with the measured time. A miss, or a cycle that only repeats a
 //     failure, costs Tuning.WasteFactor times as much.
 //

@@ -104,8 +104,10 @@ type branch struct {
 	children []*branch
 	target   *target // of a leaf
 	spent    time.Duration
-	saving   float64 // the part of its estimate that the last cycle did not need, as when callers give up early
-	lot      float64 // breaks a tie with its siblings; the lowest comes first
+	// saving is the fraction by which the last cycle of the branch was shorter than estimated, as when callers give up early.
+	// It shortens the planned times.
+	saving float64
+	lot    float64 // breaks a tie with its siblings; the lowest comes first
 
 	share float64 // its weight among its siblings; 0 stands for 1
 }
