@@ -66,7 +66,6 @@ func start(env load.Env) (load.Workload, error) {
 	}
 	all.BeginOperation = w.beginOperation
 	all.BeginAgain = w.beginAgain
-	w.begun = map[string]attempt{}
 	for _, o := range w.all {
 		if o.Weight > 0 {
 			all.Operations = append(all.Operations, o.Name)
@@ -168,6 +167,9 @@ func (w *workload) perform(ctx context.Context, n cluster.NodeConfig, c applicat
 }
 
 func (w *workload) done(a attempt, op history.Operation) {
+	if w.begun == nil {
+		w.begun = map[string]attempt{}
+	}
 	w.begun[a.Key] = a
 	switch {
 	case a.isRead:
