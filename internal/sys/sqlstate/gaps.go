@@ -20,9 +20,10 @@ func (g *Gaps) Make(ctx context.Context, servers []Server) error {
 	}
 	return eachDatabase(ctx, servers, func(s session) error {
 		statements := map[Object]string{}
-		err := s.query(ctx, s.sequences, func(row [][]byte) { statements[Object{Node: s.node, Name: string(row[0])}] = string(row[1]) })
+		query := strings.ReplaceAll(s.sequences, "{gap}", strconv.Itoa(g.Size))
+		err := s.query(ctx, query, func(row [][]byte) { statements[Object{Node: s.node, Name: string(row[0])}] = string(row[1]) })
 		for name, statement := range statements {
-			g.done[name] = g.done[name] || s.exec(ctx, strings.ReplaceAll(statement, "{gap}", strconv.Itoa(g.Size))) == nil
+			g.done[name] = g.done[name] || s.exec(ctx, statement) == nil
 		}
 		return err
 	})
