@@ -43,17 +43,24 @@ func main() {
 	if *listen == "" {
 		s.work(*poll)
 	}
-	for _, statement := range schema() {
-		if _, err := db.ExecContext(context.Background(), statement); err != nil {
-			log.Fatal(err)
-		}
-	}
+	s.migrate()
 	go s.beat()
 	if *poll > 0 {
 		go s.work(*poll)
 	}
 	server := http.Server{Addr: *listen, Handler: s.routes(), ReadHeaderTimeout: time.Minute}
 	log.Fatal(server.ListenAndServe())
+}
+
+// migrate keeps trying, because a fault may hit the database while the shop starts.
+func (s shop) migrate() {
+	for retry := time.Tick(100 * time.Millisecond); ; <-retry {
+		err := run(context.Background(), s.db, schema()...)
+		if err == nil {
+			return
+		}
+		log.Print(err)
+	}
 }
 
 func schema() (statements []string) {
