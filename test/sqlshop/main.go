@@ -86,7 +86,7 @@ type executor interface {
 	ExecContext(ctx context.Context, query string, args ...any) (sql.Result, error)
 }
 
-// run stops at the first error. The statements have their values inline, because the two engines have different placeholders.
+// run stops at the first error. The statements have their values inline, because the two engines write parameters differently ($1 and ?).
 func run(ctx context.Context, on executor, statements ...string) error {
 	for _, statement := range statements {
 		if _, err := on.ExecContext(ctx, statement); err != nil {

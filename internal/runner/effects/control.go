@@ -140,8 +140,8 @@ func (o *Observer) applyControls(controls []control) {
 	}
 }
 
-// awaitEarlierWork returns a sample after which no earlier operation changes anything. The operations between two rounds are controls
-// that cost nothing.
+// awaitEarlierWork returns a sample after which no earlier operation changes anything. The operations between two rounds also serve
+// as controls, because no fault has met them.
 func (o *Observer) awaitEarlierWork(ctx context.Context) (*sqlstate.Sample, error) {
 	attempts, hasReads, err := o.attemptsSince(o.settledAt)
 	if err != nil {

@@ -59,8 +59,10 @@ type Cluster struct {
 	// IsSpent means that the cluster should get no further fault: its workers have stopped, or a retry has broken an invariant.
 	IsSpent bool
 
-	disturbed time.Time         // the end of the last fault whose work nobody has waited for
-	owed      []sqlstate.Object // the tables in which the workers may still make up for a difference
+	// disturbed is the end of the last fault that the observer did not follow. The workers may still be repairing its damage.
+	disturbed time.Time
+	// owed has the tables in which the workers may still repair an earlier difference.
+	owed []sqlstate.Object
 }
 
 // Disturb records a fault that was not observed. Its work may arrive during a later round.
