@@ -15,8 +15,8 @@ import (
 	"chaosctl/runner/event"
 )
 
-// attachment is the state of a cycle on a service that runs already. It is nil for other services, and
-// inject, healed and beforeRound then check nothing.
+// attachment is the state of a cycle on an existing service. It is nil for other services, and inject, healed and beforeRound then check
+// nothing.
 type attachment struct {
 	plan    *plan
 	rec     *recorder
@@ -24,9 +24,9 @@ type attachment struct {
 	cleanup *cleanupStack
 
 	server  attach.Server
-	prefix  string   // of the campaign's keys
-	suffix  string   // of this attempt's namespaces: other schedules, attempts and resumed runs use the same data
-	spaces  []string // that the cycle has used
+	prefix  string   // begins each key of the campaign
+	suffix  string   // keeps this attempt's namespaces apart from those of other schedules, attempts and resumed runs
+	spaces  []string // the namespaces that the cycle has used
 	monitor *attach.Monitor
 }
 
@@ -67,7 +67,8 @@ func (a *attachment) healed() {
 	}
 }
 
-// beforeRound waits for a new probe that passes, so that the clients do not use up their operations while a fault waits for that.
+// beforeRound waits until a new health probe passes. Each fault needs a healthy service. Without this wait, the clients could use up their
+// operations while the first fault still waits for the probe.
 func (a *attachment) beforeRound(ctx context.Context) error {
 	if a == nil {
 		return nil
@@ -126,7 +127,7 @@ func (a *attachment) detach(ctx context.Context) error {
 	return err
 }
 
-// removeKeys also removes those that earlier cycles of the campaign have left.
+// removeKeys deletes the keys of the campaign from the service, including those that earlier cycles have left.
 func (a *attachment) removeKeys(ctx context.Context) {
 	err := a.server.RemoveKeys(ctx, a.nodes.configs(), a.prefix, slices.Concat(a.spaces, a.rec.history.OtherNamespaces)...)
 	if err == nil && a.plan.workload.Family != history.Rows && !a.server.Attached().HasCleanup {

@@ -49,14 +49,16 @@ func choseIdleLinks(r metrics.Record) bool {
 		})
 }
 
-// WriteTimeout is how long a client waits for an answer: longer than the longest fault can delay it.
+// WriteTimeout is how long a client waits for a response: longer than the longest fault can delay it.
 func WriteTimeout(s Settings, planned schedule.Schedule) time.Duration {
 	return s.QuorumTimeout + faultDuration(planned.LongestFault(), 0, maxFaultFactor) + 5*time.Second
 }
 
-// faultDuration is how long a fault lasts in an attempt. Later attempts last longer, because a slow
-// system may not finish a write during a short fault (docs/adr/0005). They leave enough time for a client whose request gets no
-// answer, and whose next one gets none either: only the second begins and ends during the fault.
+// faultDuration is how long a fault lasts in an attempt. Later attempts last longer, because a slow system may not finish a write during a
+// short fault (docs/adr/0005).
+//
+// They also last for two request timeouts more than planned. A client's first request may have begun before the fault, and then time out.
+// Only its second request both begins and ends during the fault.
 func faultDuration(planned, requestTimeout time.Duration, attempt int) time.Duration {
 	duration := planned * time.Duration(min(attempt, maxFaultFactor))
 	if planned > 0 && requestTimeout > 0 && attempt > 1 {

@@ -8,9 +8,9 @@ import (
 )
 
 const (
-	// maxBacklogTime bounds the time that a backlog adds to one wait. If it needs more, undone work is inconclusive.
+	// maxBacklogTime bounds the time that a backlog adds to one wait. If the backlog needs more, undone work is inconclusive.
 	maxBacklogTime = time.Minute
-	// largeBacklog is the allowance at which a chain waits for the workers.
+	// largeBacklog is the allowance from which a chain stops sending load until the workers have caught up.
 	largeBacklog = 10 * time.Second
 	// longestPoll is how long a survey waits beyond the default limit, before it knows how often the workers look for work.
 	longestPoll = 15 * time.Second
@@ -35,7 +35,7 @@ func newWorkBacklog(p *plan, load *loadDriver) *workBacklog {
 	return b
 }
 
-// changes returns the number of acknowledged ones so far.
+// changes returns the number of acknowledged changes so far, or 0 if changes get no time of their own.
 func (b *workBacklog) changes() int64 {
 	if b.perChange == 0 || b.load.clients == nil {
 		return 0

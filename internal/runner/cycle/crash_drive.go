@@ -10,14 +10,14 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// driveRecorder records a node whose changes the model cannot see.
+// driveRecorder records a node on the simulated drive. It serves nodes whose changes the disk model cannot see.
 type driveRecorder struct {
 	disk   *simdisk.Disk
-	origin time.Duration // of the history, on the clock of the drive
+	origin time.Duration // the start of the history, on the clock of the drive
 	files  fileSampler
 
 	finish    func() (drive.Recording, error)
-	lengths   simdisk.Lengths // of the files before the flush lengthsAt; nil if none are known
+	lengths   simdisk.Lengths // the length of each file before the flush number lengthsAt; nil if unknown
 	lengthsAt int
 }
 
@@ -43,7 +43,7 @@ func (d *driveRecorder) hasRoom(maxBytes int64) bool {
 	return err == nil && size < maxBytes
 }
 
-// mark has no state for a kill, because the drive does not see the page cache. A power cut leaves the same as in the next flush.
+// mark offers only the state after a power cut. It cannot offer the state after a kill, because the drive does not see the page cache.
 func (d *driveRecorder) mark(int) durable.Flush {
 	return durable.Flush{At: d.files.elapsed(), States: []durable.State{durable.OnlySynced}}
 }
@@ -58,7 +58,8 @@ func (d *driveRecorder) end(r *Recording) (err error) {
 	return err
 }
 
-// load tears appends at a journal commit, in whose single block nothing else can be torn.
+// load puts the state after a crash on the disk. A journal commit of ext4 writes a single block, which cannot be torn. So a torn cut at
+// such a commit tears the appends to files instead.
 func (d *driveRecorder) load(r *Recording, at Moment, cut durable.Cut) (crashState, error) {
 	flush := at.Flush
 	tear := drive.Tear{IsTorn: cut.State == durable.Torn, Seed: cut.Seed}

@@ -17,8 +17,8 @@ const (
 	maxSampledFiles   = 200_000 // in all samples
 )
 
-// fileSampler lists the files of a node during a recording. Data that is never synced does not reach the recorded drive, so only these
-// lists show what a crash point has taken.
+// fileSampler lists the files of a node at intervals during a recording. Data that is never synced does not reach the recorded drive, so
+// only these lists can show that a crash point has lost it.
 type fileSampler struct {
 	disk    *simdisk.Disk
 	elapsed func() time.Duration
@@ -51,7 +51,7 @@ func (s *fileSampler) start(ctx context.Context) (stop func()) {
 	}
 }
 
-// sample returns how long it took.
+// sample lists the files once, and returns how long that took.
 func (s *fileSampler) sample() time.Duration {
 	began := s.elapsed()
 	sample := fileSample{Inventory: s.disk.Inventory(), began: began, ended: s.elapsed()}
@@ -70,7 +70,8 @@ func (s *fileSampler) thinOut() {
 	s.samples = kept
 }
 
-// undone compares the mounted disk with the samples around a time. A stored recording has none.
+// undone returns the changes that a crash at the given time has undone. It compares the mounted disk with the last sample before that time
+// and the first sample after it. A recording that was read from a file has no samples, so the result is nil.
 func (s *fileSampler) undone(at time.Duration) []history.UnsyncedFile {
 	earlier := slices.IndexFunc(s.samples, func(sample fileSample) bool { return sample.ended > at }) - 1
 	later := slices.IndexFunc(s.samples, func(sample fileSample) bool { return sample.began >= at })

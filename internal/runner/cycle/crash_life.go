@@ -25,10 +25,11 @@ import (
 
 const stopFault = "stop"
 
-// defaultStopGrace is that of the fault stop.
+// defaultStopGrace is the time between SIGTERM and SIGKILL. It equals the default of the fault "stop".
 const defaultStopGrace = 10 * time.Second
 
-// lifeDriver leads the node of a crash test through its phases, and notes its calls.
+// lifeDriver leads the node of a crash test through its phases: load, recovery, later load, stop and reopening. It records the node's calls
+// on files meanwhile.
 type lifeDriver struct {
 	cycle    *cycle
 	recorder diskRecorder
@@ -38,15 +39,18 @@ type lifeDriver struct {
 	maxGrace time.Duration // 0 for no limit
 
 	began map[crashplan.Phase]time.Duration
-	done  int // operations
+	done  int // the number of operations sent so far
 
 	mu           sync.Mutex // guards the fields below
 	marks        []Moment
-	followsFirst bool // the last step had a variant
+	followsFirst bool // the previous call was worth a fault, so the next one gets a mark too
 }
 
-// observe is a diskcalls.Observer. It marks the moment before each step with a variant, and that before the next step, which has its
-// result. A power cut that keeps nothing needs no mark, because the next flush has the same state and more acknowledgements.
+// observe is a diskcalls.Observer. It marks the moment before each call that is worth a fault; such a call has a Variant. It also marks the
+// moment before the next call, because the disk then shows the effect of the first one.
+//
+// A power cut that keeps only synced data gets no mark. The next flush leaves the same data, and more writes have been acknowledged by
+// then, so it is the stricter test.
 func (l *lifeDriver) observe(raw seccomp.Call, _ bool) <-chan struct{} {
 	o, isStep := l.log.Add(raw)
 	if !isStep {
@@ -65,7 +69,7 @@ func (l *lifeDriver) observe(raw seccomp.Call, _ bool) <-chan struct{} {
 	return nil
 }
 
-// mark adds the present moment with some of its states. The caller holds mu.
+// mark records the present moment as a crash point, with those disk states that isWanted accepts. The caller holds mu.
 func (l *lifeDriver) mark(m Moment, thread int, isWanted func(durable.State) bool) {
 	now := l.recorder.mark(thread)
 	m.At = now.At
@@ -77,7 +81,8 @@ func (l *lifeDriver) mark(m Moment, thread int, isWanted func(durable.State) boo
 	}
 }
 
-// markEnd ends a phase. The last flush of the recording has the power cuts after the reopening.
+// markEnd records the end of a phase as a crash point. After the reopening it adds only a kill, because the last flush of the recording
+// already covers the power cuts there.
 func (l *lifeDriver) markEnd(phase crashplan.Phase) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -89,7 +94,7 @@ func (l *lifeDriver) enter(phase crashplan.Phase) {
 	l.log.Enter(phase)
 }
 
-// createClients also tells the log when clients read.
+// createClients creates the clients of the workload. It wraps their reads, so that the log knows when a client's read is in flight.
 func (l *lifeDriver) createClients(ctx context.Context) {
 	workload := &l.cycle.load.workload
 	begin := workload.Begin
@@ -107,7 +112,8 @@ func (l *lifeDriver) createClients(ctx context.Context) {
 	l.cycle.load.createClients(ctx)
 }
 
-// send runs up to some operations in batches, while the node runs and a function asks for more. That gets their number so far.
+// send runs at most "most" operations, in batches. It stops early if the node ends, or if wantsMore returns false for the number of
+// operations so far.
 func (l *lifeDriver) send(ctx context.Context, most, batch int, wantsMore func(done int) bool) {
 	c := l.cycle
 	end := min(l.done+most, c.plan.settings.Writes)
@@ -148,7 +154,8 @@ func (l *lifeDriver) endLoad(ctx context.Context) error {
 	return nil
 }
 
-// restart returns why the node does not serve again, or "". It tries to read the node only once after a channel is closed.
+// restart starts the node, and polls until it can be read. It returns why the node does not serve, or "". Once isHarmed is closed, a fault
+// has hit this start, so restart gives up after the next failed read.
 func (l *lifeDriver) restart(ctx context.Context, phase crashplan.Phase, isHarmed <-chan struct{}) (problem string) {
 	c := l.cycle
 	l.enter(phase)
@@ -202,9 +209,9 @@ func (l *lifeDriver) stop(ctx context.Context) (isClean bool, _ error) {
 
 // Load says how many operations a phase of a recording has.
 type Load struct {
-	Slow      int // the first ones, whose flushes are slow
-	Most      int
-	WantsMore func(done int) bool // after the slow ones; it gets the number of all operations so far
+	Slow      int                 // the number of first operations, during which each flush is delayed
+	Most      int                 // the limit on all operations
+	WantsMore func(done int) bool // asked before each batch after the slow operations, with the number sent so far
 }
 
 // batchPerClient is the number of operations between two decisions to go on.
@@ -224,8 +231,8 @@ func (l *lifeDriver) run(ctx context.Context, phase crashplan.Phase, load Load) 
 	return errors.Join(context.Cause(ctx), err)
 }
 
-// Record completes the Recording with a load, a kill, the recovery, a later load, a clean stop and the reopening. The function runs
-// before the kill. It gets the number of operations so far, and returns the later load, or nil to end the recording with the kill.
+// Record completes the Recording with a load, a kill, the recovery, a later load, a clean stop and the reopening. It calls next before the
+// kill, with the number of operations so far. next returns the later load, or nil to end the recording with the kill.
 func (t *CrashTest) Record(ctx context.Context, first Load, next func(done int) *Load) error {
 	ctx, release := t.cycle.rec.interruptible(ctx)
 	defer release()
@@ -260,7 +267,7 @@ func (t *CrashTest) Record(ctx context.Context, first Load, next func(done int) 
 	return cmp.Or(context.Cause(ctx), err)
 }
 
-// ReopeningOperations is the number of operations within which a reopened node gets its first write.
+// ReopeningOperations limits the operations that a reopened node gets. They end at its first acknowledged write.
 const ReopeningOperations = 10
 
 func (t *CrashTest) recordLaterPhases(ctx context.Context, later Load) (err error) {
@@ -287,7 +294,8 @@ func (t *CrashTest) recordLaterPhases(ctx context.Context, later Load) (err erro
 	return nil
 }
 
-// recordRestart leaves a start that fails out of the history. The hook may be to blame, so the restarts of the points decide.
+// recordRestart restarts the node during the recording. If that fails, the recording ends, and the failed start stays out of the history.
+// The hook on calls may have caused it, so the verdict is left to the crash points, which restart the node without the hook.
 func (t *CrashTest) recordRestart(ctx context.Context, phase crashplan.Phase) (isServing bool, err error) {
 	h := &t.cycle.rec.history
 	before := *h

@@ -14,25 +14,25 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// Life has the phases and calls of a recording. It is empty in those of releases up to 0.6.0, which end with the first load.
+// Life holds the phases and calls of a recording. It is empty in recordings of releases up to 0.6.0, which end with the first load.
 type Life struct {
 	Began map[crashplan.Phase]time.Duration
-	Marks []Moment           // between the flushes, in the order of time
-	Calls []calls.Occurrence // that are worth a fault
-	Syncs []calls.Occurrence // they name the flushes of a drive
+	Marks []Moment           // the crash points between flushes, in the order of time
+	Calls []calls.Occurrence // the calls that are worth a fault
+	Syncs []calls.Occurrence // the node's syncs, which give names to the flushes of a drive
 
-	HasStopped bool   // within its grace period
+	HasStopped bool   // the node has ended within its grace period
 	Omission   string // why the recording lacks a phase
 }
 
 // Moment is a time of a recording at which the node can crash.
 type Moment struct {
-	crashplan.Call // that is about to run; it has no name at the end of a phase
+	crashplan.Call // the call that is about to run; it has no name at the end of a phase
 	At             time.Duration
-	Flush          int  // that it interrupts, or else the next one, from 0
+	Flush          int  // the index of the flush that it interrupts, or else of the next flush
 	IsMark         bool // it interrupts no flush
-	Events         int  // of the model before a mark
-	IsEnd          bool // of a phase
+	Events         int  // for a mark, the number of the model's events before it
+	IsEnd          bool // it is the end of a phase
 	States         []durable.State
 }
 
@@ -62,7 +62,8 @@ func (r *Recording) Moments() (all []Moment) {
 	return all
 }
 
-// maxFlushLag is the time within which a sync explains a flush of the drive. ext4 also flushes by itself.
+// maxFlushLag is the longest time between a sync of the node and the flush of the drive that it causes. A later flush gets no name, because
+// ext4 also flushes by itself.
 const maxFlushLag = 100 * time.Millisecond
 
 func (r *Recording) callOf(flush int) crashplan.Call {
@@ -93,7 +94,8 @@ func (r *Recording) phaseAt(at time.Duration) crashplan.Phase {
 	return crashplan.Load
 }
 
-// until returns the history up to a time. It leaves out a kill or a stop that is under way.
+// until returns the history as it was at a time: operations in flight have an unknown outcome, and later events are missing. A kill or a
+// stop that is under way at that time is left out.
 func (r *Recording) until(at time.Duration) history.History {
 	recorded := &r.History
 	h := history.History{
@@ -132,7 +134,7 @@ func (r *Recording) until(at time.Duration) history.History {
 			op.Mismatch = false
 			op.Code = 0
 			op.Sent = min(op.Sent, at)
-			if h.HasRows() { // that of an application is the name of its operation
+			if h.HasRows() { // for an application, the ID names the operation and must stay
 				op.ID = ""
 			}
 		}
@@ -153,7 +155,7 @@ func endWindow(fault string, from, until time.Duration) history.FaultWindow {
 	}
 }
 
-// addCrash adds a kill or a power cut that no process has really got.
+// addCrash adds a simulated kill or power cut to a history. No process has received it: the crash point only loads its effect on the disk.
 func addCrash(h *history.History, fault string, at time.Duration, isModelled bool, limit string) {
 	w := endWindow(fault, at, at)
 	if fault == schedule.CrashPointFault {

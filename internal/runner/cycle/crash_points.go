@@ -23,12 +23,13 @@ import (
 // CrashOptions say what a CrashTest is for.
 type CrashOptions struct {
 	FromStart bool          // the recording begins with the node's process
-	SeesReads bool          // they slow the node down, and only errors need them
-	MaxGrace  time.Duration // of a stop; 0 for no limit
-	Trial     *Trial        // that takes the place of a recording; may be nil
+	SeesReads bool          // record reads too; that slows the node down, and only injected errors need it
+	MaxGrace  time.Duration // the longest wait for the node after SIGTERM; 0 for no limit
+	Trial     *Trial        // if set, the test runs this trial and records nothing
 }
 
-// CrashTest restarts the node of a recording on what crashes would have left, or runs one Trial.
+// CrashTest records the disk of one node during a workload. For each crash point, it then loads what that crash would have left on the
+// disk, restarts the node, and checks its data. With CrashOptions.Trial, it injects one real fault instead.
 type CrashTest struct {
 	Recording
 	cycle *cycle
@@ -36,12 +37,12 @@ type CrashTest struct {
 
 	options     CrashOptions
 	life        *lifeDriver
-	began       time.Time // of the history, before any crash point has rewound it
+	began       time.Time // the start of the history, before any crash point has rewound it
 	recorder    diskRecorder
 	model       *durable.Model // follows the calls of the node, also on a drive
 	leftovers   *durable.Leftovers
 	hook        *callhook.Node // nil until the node starts
-	origin      time.Duration  // of the history, on the clock of the drive
+	origin      time.Duration  // the start of the history, on the clock of the drive
 	hasRecorded bool
 	healthyLog  int64 // the size of the log before the first crash point
 }
@@ -128,29 +129,29 @@ func (t *CrashTest) Close(ctx context.Context) error {
 // Crash is the result of one crash point.
 type Crash struct {
 	Verdict         metrics.Verdict
-	Findings        []metrics.Finding // that decide it, the most important one first
+	Findings        []metrics.Finding // the findings that decide the verdict, the most important one first
 	Acknowledged    int               // writes that had to survive
-	LacksOperations bool              // of an application
+	LacksOperations bool              // acknowledged operations of an application are missing
 	Ending          string            // the fault that has ended the control of a trial
-	HasExited       bool              // at the error of a trial
+	HasExited       bool              // the node has exited when a trial gave it an error
 	Loss            drive.Loss
-	Log             []byte // of the restart, unless it has passed
+	Log             []byte // the node's log of the restart; nil if the point has passed
 
-	Unsynced        []history.UnsyncedFile // of a point that fails
-	TornAppends     []string               // the files
+	Unsynced        []history.UnsyncedFile // the changes that the crash has undone; set only if the point fails
+	TornAppends     []string               // the files whose appends were torn
 	NeedsTornAppend bool                   // the point fails, and passes with whole appends
 
 	// The caller of Runner.CrashResult sets these.
 	HasStarted bool // the node has served on its own
 	Point      string
-	Checked    int // points, with this one
+	Checked    int // the number of points checked, including this one
 
 	history  history.History
 	firstLog string // the beginning of the log before any crash
 }
 
-// Check restarts the node on what a crash at a moment leaves, and judges what it has. After a failure with a torn append, it checks
-// the same point without that.
+// Check restarts the node on the disk that a crash at a moment leaves, and judges its data. If the point fails with a torn append, Check
+// repeats it with whole appends, to learn whether the tear matters.
 func (t *CrashTest) Check(ctx context.Context, m Moment, cut durable.Cut) (Crash, error) {
 	state, err := t.recorder.load(&t.Recording, m, cut)
 	if err != nil {
@@ -184,7 +185,8 @@ func (t *CrashTest) Check(ctx context.Context, m Moment, cut durable.Cut) (Crash
 	return crash, err
 }
 
-// restart starts the node on the mounted disk, and judges it by the history up to its crash. The result has the log from an offset on.
+// restart starts the node on the mounted disk, and judges it by the history up to its crash. Unless it passes, the result includes the
+// node's log from the offset logStart on.
 func (t *CrashTest) restart(ctx context.Context, h history.History, at time.Duration, logStart int64) (Crash, error) {
 	c := t.cycle
 	ctx, release := c.rec.interruptible(ctx)
@@ -225,7 +227,8 @@ func (t *CrashTest) restart(ctx context.Context, h history.History, at time.Dura
 	return crash, err
 }
 
-// judge ignores findings that lack evidence, because early crash points have no acknowledged write yet.
+// judge runs the checkers on the history of a crash point. It ignores most inconclusive findings, because an early crash point has no
+// acknowledged write that could serve as evidence. An invariant that a readable node leaves undecided still counts.
 func (t *CrashTest) judge(unreadable string) Crash {
 	h := &t.cycle.rec.history
 	_, findings := check.EvaluateWith(t.cycle.plan.checkers, h)

@@ -26,7 +26,8 @@ func (a crashAuditor) Invariants() []history.Invariant {
 	return slices.DeleteFunc(a.rewindableAuditor.Invariants(), func(v history.Invariant) bool { return v.Eventually && v.Each == "" })
 }
 
-// SuitsCrashPoints reports whether a restarted node can show what it has kept of a family of workloads.
+// SuitsCrashPoints reports whether crash points can check a family of workloads. That needs a way to read back the acknowledged data after
+// a restart: rows, or an invariant with "each".
 func SuitsCrashPoints(server cluster.Server, family string) bool {
 	auditor, canRewind := server.(rewindableAuditor)
 	if family != history.Applications || !canRewind {
@@ -39,10 +40,10 @@ func SuitsCrashPoints(server cluster.Server, family string) bool {
 type crashReader struct {
 	cycle   *cycle
 	auditor rewindableAuditor    // nil for rows
-	reading history.LivenessWait // of the last restarted node
+	reading history.LivenessWait // the attempts to read the node after its last restart
 }
 
-// prepare precedes the first operation.
+// prepare chooses how to read the node, or returns an error if there is no way. Call it before the first operation.
 func (r *crashReader) prepare(ctx context.Context) error {
 	c := r.cycle
 	auditor, canRewind := c.plan.server.(rewindableAuditor)

@@ -20,10 +20,11 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// Recording is a workload on one node, with all that its disk has stored meanwhile. The times are on the clock of the history.
+// Recording holds the history of a workload on one node, and all writes to its disk during that workload. The times are on the clock of the
+// history.
 type Recording struct {
 	Disk    drive.Recording   // empty if the model has recorded
-	Model   durable.Recording // empty if the drive has
+	Model   durable.Recording // empty if the drive has recorded
 	History history.History
 	Ready   time.Duration // when the node had acknowledged its first write
 	Life
@@ -32,7 +33,7 @@ type Recording struct {
 // IsModelled reports whether the model has recorded.
 func (r *Recording) IsModelled() bool { return len(r.Model.Flushes) > 0 }
 
-// FlushCount includes the end of the recording.
+// FlushCount returns the number of flushes. The end of the recording counts as one.
 func (r *Recording) FlushCount() int { return max(len(r.Disk.Flushes), len(r.Model.Flushes)) }
 
 // FlushTime returns the time of a flush, from 0.
@@ -66,12 +67,13 @@ type diskRecorder interface {
 	sync() error
 	record() error
 	delayFlushes() (speedUp func() error, err error)
-	// watch runs beside the workload.
+	// watch starts any sampling that the recorder needs during the workload.
 	watch(ctx context.Context) (stop func())
 	hasRoom(maxBytes int64) bool
 	// mark returns the present moment, at which a thread is about to make a call. It has no states if none can be loaded.
 	mark(thread int) durable.Flush
-	// save fills in a recording as far as a later GapError leaves it valid, and end completes it. The node must be down for both.
+	// save stores what has been recorded so far, which stays valid even if a GapError follows. end stores the complete recording. The node
+	// must be down for both.
 	save(r *Recording) error
 	end(r *Recording) error
 	load(r *Recording, at Moment, cut durable.Cut) (crashState, error)
@@ -145,7 +147,8 @@ func (m *modelRecorder) load(r *Recording, at Moment, cut durable.Cut) (crashSta
 	}, err
 }
 
-// chooseRecorder returns a function that shows the calls of a start to the model.
+// chooseRecorder selects the drive if the test has one, and otherwise the disk model. The returned function changes the command of each
+// start, so that the hook sees the node's calls.
 func (t *CrashTest) chooseRecorder(ctx context.Context) (follow func(*exec.Cmd) error) {
 	nodes := t.cycle.nodes
 	dir := filepath.Join(t.cycle.plan.dir(), history.NodeName(0))
@@ -175,7 +178,7 @@ func (t *CrashTest) chooseRecorder(ctx context.Context) (follow func(*exec.Cmd) 
 	}
 }
 
-// chooseCalls sets the calls that the hook sees. On a drive, it must stay optional.
+// chooseCalls sets the calls that the hook sees. A recording on the drive also works without the hook, so it must not require one.
 func (t *CrashTest) chooseCalls() {
 	noDrive := func() diskcalls.Drive { return nil }
 	switch trial := t.options.Trial; {

@@ -65,7 +65,8 @@ func (c *Crash) addOutage(w history.LivenessWait, limit time.Duration) {
 	c.history.Expectations.MaxRecovery = limit
 }
 
-// windowOfPoint returns the error, or else the last fault. It gets the id of the schedule's fault.
+// windowOfPoint returns the window of the fault that the point tests: the disk error if there is one, or else the last fault. That window
+// gets the ID of the schedule's fault, by a swap with the first window.
 func (c *Crash) windowOfPoint(cycle int) *history.FaultWindow {
 	windows := c.history.FaultWindows
 	i := slices.IndexFunc(windows, func(w history.FaultWindow) bool { return w.DiskFailed })

@@ -21,19 +21,20 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// Trial is a fault at a call that needs a node of its own, because no recording says how the node reacts.
+// Trial is a fault at one call of a running node, such as an error from a write. Each trial needs a new node, because a recording cannot
+// tell how the node would react.
 type Trial struct {
 	calls.Occurrence
 	crashplan.Fault
 	IsControl bool // the call succeeds, and only the ending follows
 	IsOnModel bool // the disk model can follow the node
-	CutsPower bool // at the crash of the ending; it needs IsOnModel
+	CutsPower bool // the trial ends in a power cut, and not in a kill; this needs IsOnModel
 
 	Before   int           // operations of the first load, if the call is in a later phase
-	Within   int           // operations in which the call must come
+	Within   int           // the number of operations within which the call must come
 	Patience time.Duration // how long the call may take to come, if that is longer
-	After    int           // operations with which the node goes on
-	AfterFor time.Duration // the time for those
+	After    int           // the number of operations after the fault
+	AfterFor time.Duration // the time limit for the operations after the fault
 }
 
 // IsKill reports whether the node is killed at the call, in place of an error.
@@ -56,7 +57,8 @@ type trialRun struct {
 	logAtHit int64
 }
 
-// Try leads a new node to the call of a trial and through its ending. Then it calls beforeRestart, restarts the node, and judges it.
+// Try runs a new node until it makes the call of a trial, injects the fault, and ends the node as the trial says. Then it calls
+// beforeRestart, restarts the node, and judges it.
 func (t *CrashTest) Try(ctx context.Context, trial Trial, beforeRestart func()) (Crash, error) {
 	if t.hook == nil {
 		return Crash{}, ErrNotReached
@@ -108,7 +110,7 @@ func (r *trialRun) rule() diskcalls.Rule {
 	return rule
 }
 
-// run leaves the node down. It reports whether the error has made the node exit at once.
+// run reaches the call, ends the trial, and kills the node. It reports whether the error has made the node exit at once.
 func (r *trialRun) run(ctx context.Context) (hasExited bool, err error) {
 	c := r.life.cycle
 	ctx, release := c.rec.interruptible(ctx)
@@ -138,7 +140,8 @@ func (r *trialRun) limit(ctx context.Context) (_ context.Context, stop func()) {
 	}
 }
 
-// reach reports whether the node has made the call. A stop needs no kill and no recovery before it.
+// reach leads the node to the phase of the trial, and reports whether the node has made the call there. For the stop and the reopening, it
+// skips the kill and the recovery that a recording has before them.
 func (r *trialRun) reach(ctx context.Context) bool {
 	l := r.life
 	l.enter(crashplan.Load)

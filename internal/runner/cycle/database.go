@@ -45,7 +45,7 @@ type databaseObserver struct {
 	bursts   *clients.Bursts
 }
 
-// open precedes a chain. It connects to nothing yet.
+// open decides whether the cycle compares the database, and prepares that. Call it before a chain. It connects to nothing yet.
 func (d *databaseObserver) open(bursts *clients.Bursts) {
 	d.bursts = bursts
 	app, isApplication := d.plan.server.(describedApplication)
@@ -108,7 +108,7 @@ func (d *databaseObserver) invariants() []history.Invariant {
 	return d.audit.auditor.Invariants()
 }
 
-// close follows a chain. An open connection could delay the stop of the database.
+// close ends the connections to the database after a chain, because an open one could delay its stop.
 func (d *databaseObserver) close() {
 	d.sampler.Close()
 	if d.observer != nil {
@@ -133,7 +133,8 @@ func (d *databaseObserver) learn(ctx context.Context) {
 	d.record()
 }
 
-// awaitWork lets a survey see the requests of a worker for which no invariant waits, and keeps them from those of the next operation.
+// awaitWork waits until the workers have made an operation's changes in the database. A survey needs that if no invariant waits for them:
+// it would otherwise miss their requests, or count them for the next operation.
 func (d *databaseObserver) awaitWork(ctx context.Context, operation string) {
 	if d.observer != nil && !d.observer.AwaitsWork {
 		d.observer.AwaitWork(ctx, operation)
@@ -194,7 +195,7 @@ func (d *databaseObserver) rest(ctx context.Context) bool {
 	return d.bursts.Rest(limited)
 }
 
-// alone keeps the liveness check from sending operations.
+// alone calls do while the liveness check sends no operations, which would change the database too.
 func (d *databaseObserver) alone(ctx context.Context, do func()) {
 	suspended, resume := context.WithCancel(ctx)
 	defer resume()

@@ -15,8 +15,10 @@ import (
 // to acknowledge changes behind a damaged record.
 const loadAfterDiskError = 300 * time.Millisecond
 
-// diskOperator ends the processes that may refuse requests after a disk error, as their operator would. They return with the other
-// killed nodes. It does not ask whether they refuse: a background task may report the error much later, in the middle of another fault.
+// diskOperator restarts the nodes that have survived a disk error, as a human operator would. Such a node may refuse requests until its
+// restart. diskOperator only kills them; they return with the other killed nodes.
+//
+// It does not test whether a node refuses requests. A background task may report the error much later, in the middle of another fault.
 type diskOperator struct {
 	plan  *plan
 	rec   *recorder
@@ -40,7 +42,8 @@ func (o diskOperator) due() (nodes []int) {
 	return slices.DeleteFunc(slices.Compact(nodes), func(node int) bool { return !o.nodes.isRunning(node) })
 }
 
-// endRound follows the last heal of a round, so that each of its faults finds the nodes as its schedule expects them.
+// endRound kills those nodes after the last heal of a round. It does so no earlier, because the other faults of the round expect the nodes
+// to run.
 func (o diskOperator) endRound(ctx context.Context, load roundLoad) error {
 	if len(o.due()) == 0 {
 		return nil

@@ -10,7 +10,7 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// dutyTracker knows which nodes owe service while faults run. It is safe for concurrent use.
+// dutyTracker knows which nodes must serve while faults are active. It is safe for concurrent use.
 type dutyTracker struct {
 	rec   *recorder
 	nodes *nodeSet
@@ -52,7 +52,7 @@ func (d *dutyTracker) isUndisturbed() (is bool) {
 	return is && len(d.active)+len(d.starting) == 0
 }
 
-// startBegan keeps a node absent until ended is called, although its process runs.
+// startBegan makes a node count as absent until ended is called, although its process already runs.
 func (d *dutyTracker) startBegan(node int) (ended func()) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -65,8 +65,9 @@ func (d *dutyTracker) startBegan(node int) (ended func()) {
 	}
 }
 
-// owing takes every touched node for absent, because only the heal proves whether a fault has silenced it. The judge knows that, and
-// drops the evidence that a slow leader excuses.
+// owing returns the nodes that must serve now. It counts each node that an active fault touches as absent, because only the heal shows
+// whether the fault has silenced it. The result may still include a node that a slow leader excuses. The checkers discard such evidence
+// later.
 func (d *dutyTracker) owing() []int {
 	d.mu.Lock()
 	defer d.mu.Unlock()

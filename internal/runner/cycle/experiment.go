@@ -13,19 +13,20 @@ import (
 
 // Experiment is a short cycle that tests the description of a service, and not the service. Its nodes end while no request is in flight.
 type Experiment struct {
-	Kills [][]int // groups of nodes; each returns before the next one ends
+	Kills [][]int // groups of nodes; each group is restarted before the next one is killed
 	// NeedsFailover lets clients work while a group is down.
 	NeedsFailover bool
 	// Fault is healed right after its injection. It may be nil.
 	Fault        *fault.Fault
 	SkipsDrivers bool
-	Operations   int // of each round; 0 for a few
+	Operations   int // the number of operations in each round; 0 for operationsPerLoad
 
 	losesData    bool // the killed nodes return without the changes of the cycle
-	watchesFiles bool // outside the folders of the nodes; without a loss, also what the nodes read there
+	watchesFiles bool // watch the writes outside the nodes' folders; without losesData, also the reads
 	// hasOtherFiles is set if an earlier experiment has seen the nodes change files outside their folders.
 	hasOtherFiles bool
-	// reconnectsSlowly is set if one has seen that the service needs its recovery limit. No lossRecovery restarts other nodes then.
+	// reconnectsSlowly is set if an earlier experiment has seen that the service needs its whole recovery limit to reconnect. lossRecovery
+	// then restarts no other nodes.
 	reconnectsSlowly bool
 	// readsRealData gets the result of a readControl. It is nil in other experiments.
 	readsRealData *bool
@@ -37,7 +38,8 @@ const Leader = -1
 // operationsPerLoad is the length of each round of an experiment.
 const operationsPerLoad = 16
 
-// loads returns the number of rounds. More operations follow a loss than precede it, so that they get any ids that it has freed.
+// loads returns the number of rounds of load. A loss has one round before it and two after it. So the later operations reuse any IDs that
+// the loss has freed, which exposes an invariant that only asks whether an ID exists.
 func (e *Experiment) loads() int {
 	switch {
 	case e.losesData && e.readsRealData == nil:
@@ -73,8 +75,8 @@ func (r *Runner) CheckSeededLoss(ctx context.Context) metrics.SeededLoss {
 	return result
 }
 
-// FindUnsyncedOutside returns a file outside their folders that some nodes write without a sync and read after a restart, or "". It takes
-// a plain kill, because after a loss the nodes no longer know of such files. The runner must have no cluster.
+// FindUnsyncedOutside returns a file outside their folders that some nodes write without a sync and read after a restart, or "". It kills
+// the nodes without taking their data, because after a loss they no longer know of such files. The runner must have no cluster.
 func (r *Runner) FindUnsyncedOutside(ctx context.Context, nodes []int) string {
 	if r.Settings.Guarantees.Unsynced {
 		return ""

@@ -48,7 +48,7 @@ func unusualOutput(p *plan, rec *recorder, logs *logState) []history.OutputLine 
 	return selection.Lines()
 }
 
-// outputOfRestart is unusualOutput for a crash point.
+// outputOfRestart selects the unusual lines from the log of a crash point's restart. Lines like those of the healthy log are left out.
 func outputOfRestart(log, healthy string, at time.Duration) []history.OutputLine {
 	selection := output.Selection{Redact: func(text string) string { return text }}
 	for line := range strings.Lines(healthy) {

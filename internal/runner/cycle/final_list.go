@@ -14,7 +14,7 @@ import (
 	"chaosctl/runner/load"
 )
 
-// confirmedRows bounds the single reads that confirm the final lists, in each direction.
+// confirmedRows bounds the single reads that confirm the final lists. It applies once to listed rows, and once to missing ones.
 const confirmedRows = 32
 
 // finalList compares the last lists of a described service with single reads, as a client would send them.
@@ -51,7 +51,8 @@ func (l *finalList) calibrate(ctx context.Context, namespace, writtenID string) 
 	l.rec.withHistory(func(h *history.History) { h.UnrecognizedMiss = l.past.read.unrecognizedMiss })
 }
 
-// findUnlisted records a sample of the keys that no node lists, if single reads find all of it. Otherwise some are really lost.
+// findUnlisted tells an incomplete list from a real loss. It takes a sample of the acknowledged keys that no node lists, and reads each one
+// alone. If it finds them all, it records them as unlisted. Otherwise it records nothing, because some are really lost.
 func (l *finalList) findUnlisted(ctx context.Context) {
 	h := &l.rec.history
 	h.Unlisted = nil // the stage runs again after a late exit
@@ -81,7 +82,8 @@ func (l *finalList) findUnlisted(ctx context.Context) {
 	h.Unlisted = keys
 }
 
-// finds also compares the value, because a service may respond to any path with a page.
+// finds reports whether a single read returns a written value of the key. It compares the value, because a service may respond to any path
+// with a page.
 func (l *finalList) finds(ctx context.Context, reader cluster.RowReader, node int, write *history.Operation) bool {
 	row, isFound, err := reader.Read(ctx, l.nodes.node(node).Config(), write.ID)
 	if err != nil || !isFound {
@@ -145,7 +147,8 @@ func (l *finalList) listedInOrder() (rows []listedRow) {
 	return rows
 }
 
-// confirm lists the node again if the read disagrees, because the row may have expired or changed late.
+// confirm reads one listed row, and returns an error if the read contradicts the list. Before that, it lists the node again, because the
+// row may have expired or changed since.
 func (l *finalList) confirm(ctx context.Context, reader cluster.RowReader, row listedRow) error {
 	got, isFound, err := reader.Read(ctx, l.nodes.node(row.node).Config(), row.ID)
 	if err != nil {

@@ -15,7 +15,8 @@ import (
 // idleTime lets frequent timers fire, such as heartbeats.
 const idleTime = 600 * time.Millisecond
 
-// functionRecorder finds the functions that only one kind of work reaches. It subtracts those of a service that is idle or only read.
+// functionRecorder finds the functions of a node that only run for one kind of work, such as the load or a compaction. It leaves out those
+// that also run while the service is idle or only being read.
 type functionRecorder struct {
 	rec      *recorder
 	nodes    *nodeSet
@@ -27,7 +28,7 @@ type functionRecorder struct {
 	workEnd  time.Duration
 }
 
-// begin returns after the idle time.
+// begin starts to record, and then leaves the service idle for a while, to see which functions run without work.
 func (f *functionRecorder) begin(ctx context.Context) {
 	wait.Sleep(ctx, idleTime) // a node may still be storing the writes of the warm-up
 	f.coverage = profiler.StartCoverage(ctx, f.nodes.all(), f.nodes.harness.Hooks)
@@ -40,7 +41,7 @@ func (f *functionRecorder) begin(ctx context.Context) {
 	f.idleEnd = f.rec.elapsed()
 }
 
-// endWork keeps the functions of the liveness check from counting for the last action.
+// endWork marks the end of the work. Otherwise the functions that the liveness check reaches would count for the last action.
 func (f *functionRecorder) endWork() { f.workEnd = f.rec.elapsed() }
 
 // finish gives each function to the work during which it first ran on a node of its role.

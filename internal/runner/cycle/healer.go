@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	// quickRestart is the downtime that the burst of an injection still covers.
+	// quickRestart is the downtime that ends within the burst of requests around the kill. A longer downtime gets a burst of its own.
 	quickRestart = 100 * time.Millisecond
 	// readyWithoutQuorum bounds the wait for a restarted node while too few others run.
 	readyWithoutQuorum = time.Second
@@ -39,9 +39,9 @@ type healer struct {
 	roundLoad
 
 	expired  chan struct{}  // closed when restarted nodes must be ready
-	starting sync.WaitGroup // those nodes
+	starting sync.WaitGroup // counts the restarted nodes that are not ready yet
 
-	waitingGuests atomic.Int32 // that follow those nodes
+	waitingGuests atomic.Int32 // containers that share a disk with those nodes, and wait for their start
 	guests        sync.Mutex   // two faults may bring back the same guest
 }
 
@@ -118,7 +118,7 @@ func (h *healer) restartAfter(ctx context.Context, f *scheduledFault, w history.
 	}
 }
 
-// launch returns once the processes of some nodes run. The result waits for the ends of their starts.
+// launch starts some nodes, and returns once their processes run. The returned WaitGroup waits until each node is ready or has failed.
 func (h *healer) launch(ctx context.Context, f *scheduledFault, w history.FaultWindow, nodes []int) *sync.WaitGroup {
 	releaseMounts := h.leases.KeepMounts()
 	defer releaseMounts()
@@ -149,7 +149,8 @@ func (h *healer) launch(ctx context.Context, f *scheduledFault, w history.FaultW
 	return &starts
 }
 
-// awaitRestarts follows the last heal. Without a quorum, a node may never be ready, and restarts with the others after the round.
+// awaitRestarts waits for the restarted nodes after the last heal of a round. Without a quorum it waits only briefly: such a node may never
+// be ready, and is restarted with the others after the round.
 func (h *healer) awaitRestarts() {
 	limit := h.plan.settings.RestartLimit()
 	if !h.nodes.mustServe() && h.waitingGuests.Load() == 0 {

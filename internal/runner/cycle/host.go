@@ -38,7 +38,7 @@ func lossReason(err error) *event.StopReason {
 	return &event.StopReason{Code: event.HarnessFailed, Message: err.Error()}
 }
 
-// checkLab records the loss of a host. That host heals itself.
+// checkLab records the loss of a host. The agent on that host heals its faults by itself.
 func checkLab(l lab.Lab, rec *recorder) {
 	if remote, ok := l.(lab.Remote); ok && remote.Err() != nil {
 		rec.hostLost(remote.Err())

@@ -28,7 +28,7 @@ type injector struct {
 	closed  <-chan struct{} // ends the wait for a node
 }
 
-// inject injects a fault. A service that runs already must be healthy first.
+// inject injects a fault. An existing service must be healthy first.
 func (in *injector) inject(ctx context.Context, f *scheduledFault) (fault.Injection, error) {
 	return in.attached.inject(ctx, f.Fault, func() (fault.Injection, error) { return in.injectWhenFree(ctx, f) })
 }
@@ -92,7 +92,8 @@ func (in *injector) injectWhenFree(ctx context.Context, f *scheduledFault) (faul
 	}
 }
 
-// leaderPatience bounds the question for the leader if the nodes of a fault do not depend on it, and its moment matters.
+// leaderPatience bounds the search for the leader before a fault that has a planned moment and does not aim at the leader. A slow response
+// must not delay that fault.
 const leaderPatience = 50 * time.Millisecond
 
 func (in *injector) primary(ctx context.Context, f *scheduledFault) int {
@@ -110,7 +111,8 @@ func (in *injector) primary(ctx context.Context, f *scheduledFault) int {
 	return in.nodes.firstWriter()
 }
 
-// namedByOthers returns the nodes that conflicting faults need, which are to begin together with this one.
+// namedByOthers returns the nodes that other faults of the round name explicitly, if those faults begin together with this one and cannot
+// share a node with it.
 func (in *injector) namedByOthers(f *scheduledFault, primary int) (nodes []int) {
 	for i := range in.faults {
 		other := &in.faults[i]
@@ -124,7 +126,8 @@ func (in *injector) namedByOthers(f *scheduledFault, primary int) (nodes []int) 
 	return nodes
 }
 
-// injectIntoLoad injects a fault while requests are in flight. If it lasts, and the operations may run out, some wait until it is active.
+// injectIntoLoad injects a fault while requests are in flight. A round with a fixed number of operations could use them up before a lasting
+// fault is active. So it holds some of them back until then.
 func (in *injector) injectIntoLoad(ctx context.Context, f *scheduledFault, m injection.Moment) (fault.Injection, error) {
 	m.Requests = in.part
 	lasts := f.Spec.Coverage.Contained || f.Duration > 0

@@ -40,7 +40,7 @@ type blamingAuditor interface {
 const (
 	auditInterval    = 100 * time.Millisecond
 	maxAuditPause    = 2 * time.Second
-	auditPauseFactor = 5                      // a pause is so many times as long as the evaluation before it
+	auditPauseFactor = 5                      // the ratio of a pause to the length of the evaluation before it
 	leastProbeTime   = 500 * time.Millisecond // see addEarlierWait
 	// maxRemembered is the number of operations at which a cluster is replaced, because each evaluation reads them all.
 	maxRemembered = 3000
@@ -58,7 +58,7 @@ type audit struct {
 	watchers *sync.WaitGroup
 	isFinal  atomic.Bool
 
-	// Of the final wait for the invariants that hold eventually. Only that wait reads them.
+	// These belong to the final wait for the invariants that hold eventually, and only that wait reads them.
 	finalFrom, allowance, probeTime time.Duration
 }
 
@@ -94,7 +94,7 @@ func (a *audit) begin(ctx context.Context) {
 	})
 }
 
-// look begins one further evaluation of the invariants that hold always.
+// look starts one more evaluation of each invariant that must always hold. The result waits for their ends.
 func (a *audit) look(ctx context.Context) *sync.WaitGroup {
 	if a.auditor == nil {
 		return &sync.WaitGroup{}
@@ -109,7 +109,7 @@ func (a *audit) stop() {
 	}
 }
 
-// pauseAfter keeps a costly invariant from becoming the main load of a node.
+// pauseAfter returns the pause after an evaluation. It grows with the cost, so that an invariant does not become the main load of a node.
 func pauseAfter(e history.Evaluation) time.Duration {
 	if e.Error != "" {
 		return auditInterval
@@ -206,8 +206,11 @@ func (a *audit) evaluate(ctx context.Context, index int, name string, node int) 
 	return e
 }
 
-// addEarlierWait spares an invariant the final wait if it has had its limit already. The search injects no fault after an overdue
-// invariant, so both are one wait. The probes since then still get the time for their work, or they would count as undone too.
+// addEarlierWait avoids waiting twice for the same broken invariant. The search injects no fault once an invariant is overdue, so the wait
+// in the chain and the final wait are one wait, and their times add up.
+//
+// The liveness check has sent further operations in between. If the final evaluation misses more than the earlier one, those operations
+// first get the time for their work. Otherwise they would count as undone too.
 func (a *audit) addEarlierWait(index int, final *history.Evaluation) {
 	haveProbesHadTime := final.Began-a.finalFrom >= a.probeTime
 	a.rec.withHistory(func(h *history.History) {
@@ -224,7 +227,8 @@ func (a *audit) addEarlierWait(index int, final *history.Evaluation) {
 	})
 }
 
-// mayMissMore cannot compare the responses of an invariant without each, because an evaluation keeps only their beginning.
+// mayMissMore reports whether a later evaluation may lack more operations than an earlier one. For an invariant without "each" it returns
+// true, because an evaluation keeps only the beginning of the response.
 func mayMissMore(later, earlier history.Evaluation) bool {
 	return later.Missing == nil || earlier.Missing == nil || later.Missing.Count > earlier.Missing.Count
 }
@@ -263,7 +267,7 @@ func (a *audit) mustHoldAlways(name string) bool {
 	return slices.ContainsFunc(a.auditor.Invariants(), func(v history.Invariant) bool { return v.Name == name && holdsAlways(v) })
 }
 
-// record keeps the evaluations in the order of their ends.
+// record adds an evaluation to the history, in the order of their ends.
 func (a *audit) record(index int, e history.Evaluation) {
 	a.rec.withHistory(func(h *history.History) {
 		v := &h.Invariants[index]
@@ -276,7 +280,7 @@ func (a *audit) record(index int, e history.Evaluation) {
 	})
 }
 
-// dropResponse keeps only the first and the last response of a node's series of equal results.
+// dropResponse keeps the history small. In a node's series of equal results, only the first and the last keep their response.
 func dropResponse(all []history.Evaluation) {
 	last := all[len(all)-1]
 	var series []int
@@ -311,7 +315,8 @@ func (a *audit) hasViolation() (has bool) {
 	return has
 }
 
-// allowsReuse reports whether the next cycle can be judged on this cluster. An excused violation would count against it.
+// allowsReuse reports whether the next cycle can be judged on this cluster. It cannot after a violation that a fault has excused, because
+// the next cycle would find the same violation without that excuse.
 func (a *audit) allowsReuse() bool {
 	if a.auditor == nil {
 		return true

@@ -19,7 +19,8 @@ import (
 	"chaosctl/runner/load"
 )
 
-// killer ends the nodes of an Experiment, and takes their data. Its windows claim an intact disk, so that the model excuses no loss.
+// killer kills the nodes of an Experiment. In the control for losses, it also takes their newest data, by restoring an earlier copy of
+// their folders. Its fault windows do not mention that loss. So the checkers cannot excuse it, and must report it if they can see it.
 type killer struct {
 	plan     *plan
 	rec      *recorder
@@ -32,18 +33,18 @@ type killer struct {
 	reach
 }
 
-// reach says where a loss has not taken effect, and where it has done more.
+// reach records how far a deliberate loss has reached: which data it may have missed, and whether it has broken the service.
 type reach struct {
 	changedOutside   []string // a warning for each role
 	sparedData       string   // as in FaultWindow.Limit
 	mayHaveLeftovers bool     // unsynced data outside the folders of the nodes
-	readLeftover     string   // such a file that a node has read after its restart
+	readLeftover     string   // a file with such data that a node has read after its restart
 
 	staysDown        bool // the service has served no change after the loss
 	reconnectsSlowly bool // as in Experiment
 }
 
-// prepare precedes the first start of the nodes.
+// prepare sets up the watch on files outside the nodes' folders, if the experiment asks for it. Call it before the nodes start.
 func (k *killer) prepare(ctx context.Context) {
 	e := k.plan.experiment
 	if e != nil && e.watchesFiles && k.plan.place.Can(lab.LocalProcesses) {
@@ -79,7 +80,7 @@ func (k *killer) rememberData(ctx context.Context) error {
 	return err
 }
 
-// watchFiles follows the warm-up, and lasts until the nodes have ended.
+// watchFiles starts that watch. Call it after the warm-up. The results are collected once the nodes have ended.
 func (k *killer) watchFiles(context.Context) error {
 	if k.outside != nil {
 		k.outside.Start()
@@ -102,7 +103,8 @@ func whileStopped(ctx context.Context, t fault.Target, nodes []int, do func() er
 // backlog is the number of changes that directly precede a loss.
 const backlog = 8
 
-// addBacklog leaves something to lose, because the consumers of a queue may have taken all messages.
+// addBacklog sends a few more changes just before the loss. Without them there may be nothing to lose, because the consumers of a queue may
+// have taken all messages.
 func (k *killer) addBacklog(ctx context.Context) error {
 	probe := k.load.workload.Probe
 	if probe == nil {
@@ -191,7 +193,8 @@ func restoreFiles(ctx context.Context, dir, copied string) error {
 	return filetree.Copy(ctx, copied, dir)
 }
 
-// removeRow serves nodes on other hosts, if their adapter knows the format of their files.
+// removeRow deletes the last acknowledged row from the nodes' files. It replaces restoreFiles for nodes on other hosts, and needs an
+// adapter that knows the format of those files.
 func (k *killer) removeRow(ctx context.Context, nodes []int) error {
 	store, isKnown := k.plan.server.(cluster.Inspector)
 	acked := slices.DeleteFunc(k.rec.history.Acked(), func(op history.Operation) bool { return op.Namespace != "" })
@@ -228,7 +231,8 @@ func ownFault(name string, injector fault.Injector) fault.Fault {
 	return fault.Fault{Name: name, Text: name, Spec: spec, Injector: injector}
 }
 
-// inject passes through the harness like any fault, which checks the claims and takes care of containers that share a disk.
+// inject injects and heals a fault through the harness, like any other fault. The harness checks its evidence, and handles containers that
+// share a disk.
 func (k *killer) inject(ctx context.Context, f fault.Fault, primary int) (history.FaultWindow, error) {
 	active, err := k.attached.inject(ctx, f, func() (fault.Injection, error) {
 		return k.nodes.harness.Inject(ctx, f, injection.Moment{Primary: primary, Rand: k.plan.stream(forFault), Elapsed: k.rec.elapsed})
@@ -251,7 +255,7 @@ func (inject plainInjector) Inject(ctx context.Context, t fault.Target) (fault.I
 	return t.Active(w, nil), nil
 }
 
-// losingInjector is a fault.DiskLoser, for which the harness vacates the disks.
+// losingInjector is a fault.DiskLoser. The harness lets no other kind of fault remove data that nodes have synced.
 type losingInjector struct{ plainInjector }
 
 func (losingInjector) DisksLost(int) int { return 0 }

@@ -24,7 +24,7 @@ func (l *lastingFaults) anyActive() bool {
 	return len(l.heals) > 0
 }
 
-// heal heals them all, whichever fails.
+// heal heals all faults, even if some of the heals fail.
 func (l *lastingFaults) heal(ctx context.Context) error {
 	l.mu.Lock()
 	heals := l.heals

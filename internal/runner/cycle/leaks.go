@@ -24,7 +24,8 @@ type leakChecker struct {
 	settler *settler
 }
 
-// isNeeded reports whether a rise awaits its decision. Nodes that do not agree may still be working off a backlog.
+// isNeeded reports whether some resource usage has risen, and it is still open whether that is a leak. It returns false while the nodes
+// disagree, because they may still be working off a backlog.
 func (l *leakChecker) isNeeded() bool {
 	isSettled := l.settler.hasAgreed || l.load.workload.Read == nil
 	return l.rec.history.RepeatsLoad && isSettled && l.undecided() != nil

@@ -17,11 +17,11 @@ import (
 	"chaosctl/runner/load"
 )
 
-// shortCycle is the length up to which a sample of requests would add much to a cycle. Only the first of such cycles takes one
-// without a failure that calls for it.
+// shortCycle is the length up to which a cycle counts as short. A sample of requests would slow such cycles down noticeably. So only the
+// first of them takes a sample, unless a failed request calls for one.
 const shortCycle = time.Second
 
-// slowWork is the time for each change from which the workers would need several seconds for a sample.
+// slowWork is the time for each change above which a cycle takes no sample. The workers would need several seconds to work it off.
 const slowWork = 200 * time.Millisecond
 
 // livenessChecker connects the liveness checks to a cycle. Without probes, as in the replay of an early release, it does nothing.
@@ -36,10 +36,10 @@ type livenessChecker struct {
 	isAttached bool
 
 	monitor *liveness.Monitor   // nil before start
-	retried []history.Operation // after the final read
+	retried []history.Operation // the operations that finish has sent again, after the final read
 }
 
-// start follows the warm-up, whose namespace it uses.
+// start begins the liveness checks. Call it after the warm-up, with the namespace of the warm-up.
 func (l *livenessChecker) start(ctx context.Context, namespace string) {
 	if l.plan.settings.ProbeRate == 0 {
 		return
@@ -111,7 +111,8 @@ func (l *livenessChecker) recovered() (at time.Duration, hasHadFault bool) {
 	return at, hasHadFault
 }
 
-// known returns what earlier cycles of the same shape have learned. Only a new cluster adds to that.
+// known returns the operations that the service has served in earlier cycles with the same workload and number of nodes, and their
+// latencies. A cycle on a reused cluster gets a copy, so that only cycles on new clusters add to that knowledge.
 func (l *livenessChecker) known() liveness.Known {
 	shape := fmt.Sprint(l.plan.workload.Name, " ", l.plan.settings.Nodes)
 	if l.past.served == nil {
@@ -186,14 +187,14 @@ func (l *livenessChecker) watch(ctx context.Context) (stop func()) {
 	}
 }
 
-// await waits until the service serves, if it has to. Call it during watch.
+// await waits until the service serves again, unless the active faults excuse it. Call it during watch.
 func (l *livenessChecker) await(ctx context.Context) {
 	if l.monitor != nil && !l.plan.losesData() {
 		l.monitor.Await(ctx)
 	}
 }
 
-// awaitChange replaces await in a control for losses. It reports whether the service has served one in time.
+// awaitChange replaces await in the control for losses. It reports whether the service has acknowledged a change within the given time.
 func (l *livenessChecker) awaitChange(ctx context.Context, patience time.Duration) bool {
 	if l.monitor == nil {
 		return true
@@ -208,7 +209,8 @@ func hasTimedOut(checks []history.LivenessCheck, since, limit time.Duration) boo
 	return slices.ContainsFunc(checks, func(c history.LivenessCheck) bool { return slices.ContainsFunc(c.Waits, isInVain) })
 }
 
-// hasBrokenUser reports whether a user has waited in vain. A permitted loss may excuse that, but the next cycle would not know of it.
+// hasBrokenUser reports whether one user's requests have kept failing until the limit. Such a cluster must not be reused: a permitted loss
+// may excuse the failure in this cycle, but the next cycle would not know of that loss.
 func hasBrokenUser(checks []history.LivenessCheck) bool {
 	isInVain := func(w history.LivenessWait) bool { return w.OfUser && !w.Served }
 	return slices.ContainsFunc(checks, func(c history.LivenessCheck) bool { return slices.ContainsFunc(c.Waits, isInVain) })

@@ -71,8 +71,11 @@ func (r lossControl) lossObstacle() string {
 	return ""
 }
 
-// explainSurvival follows a loss that no checker has noticed. The service may have rebuilt its data from another role, which is right.
-// That role is then the only source: the data is gone if it is reset together with the holders, but not if it is reset after them.
+// explainSurvival finds out why no checker has noticed a loss. Either the service has rebuilt its data from another role, which is correct,
+// or a cache has responded in place of the holders, which makes the checkers blind.
+//
+// Two more experiments tell these apart. The first resets the other roles together with the holders, and must lose the data. The second
+// resets the holders, and the other roles only after that. If the data survives the second one, the holders have really got it back.
 func (r lossControl) explainSurvival(ctx context.Context, first lossTrial, holders, others []int) metrics.SeededLoss {
 	if len(others) > 0 {
 		together := r.seedLoss(ctx, first.next(slices.Concat(holders, others)))
@@ -97,7 +100,8 @@ func (r lossControl) explainSurvival(ctx context.Context, first lossTrial, holde
 	return r.explainOutside(ctx, first, holders)
 }
 
-// explainOutside follows a loss that no other role explains. The nodes may keep their data where the control does not reach.
+// explainOutside explains an unnoticed loss if no other role does. The nodes may keep their data outside their folders, which the control
+// does not reset.
 func (r lossControl) explainOutside(ctx context.Context, first lossTrial, holders []int) metrics.SeededLoss {
 	if len(first.Warnings) > 0 {
 		r.seedLoss(ctx, Experiment{Kills: [][]int{holders}, readsRealData: &first.DataOutside})
@@ -124,10 +128,10 @@ type lossTrial struct {
 	metrics.SeededLoss
 	reach
 	taken            int
-	asksOnlyExternal bool // each invariant does
+	asksOnlyExternal bool // each invariant asks an external role
 }
 
-// next returns an experiment that need not watch the files again.
+// next returns a further experiment with what this one has learned, so it need not watch the files again.
 func (t *lossTrial) next(kills ...[]int) Experiment {
 	return Experiment{Kills: kills, hasOtherFiles: len(t.changedOutside) > 0, reconnectsSlowly: t.reconnectsSlowly}
 }

@@ -27,7 +27,7 @@ type lossRecovery struct {
 	restartsOthers bool
 }
 
-// stages follow the loss at some nodes.
+// stages returns the stages that follow the loss at some nodes.
 func (r *lossRecovery) stages(lost []int, restart stage) []stage {
 	others := r.others()
 	kill := func(nodes []int) stage {
@@ -55,7 +55,8 @@ func (r *lossRecovery) others() (nodes []int) {
 	return nodes
 }
 
-// reconnectTime ends once a restart would have been quicker.
+// reconnectTime returns how long the other nodes get to reconnect. That is the length of the cluster's start, because after it, a restart
+// would have been quicker than waiting.
 func (r *lossRecovery) reconnectTime() time.Duration {
 	start := r.rec.history.Stages[0]
 	return min(max(minReconnect, start.Ended-start.Began), r.plan.settings.recoveryLimit())

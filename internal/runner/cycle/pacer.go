@@ -8,7 +8,7 @@ import (
 	"chaosctl/internal/runner/clients"
 )
 
-// pacer implements fault.Pacer.
+// pacer implements fault.Pacer. It lets a fault spread the load over its own duration, so that requests remain for each of its phases.
 type pacer struct {
 	plan *plan
 	roundLoad
@@ -19,7 +19,7 @@ type pacer struct {
 	released, nextBurst float64
 }
 
-// Release implements fault.Pacer.
+// Release implements fault.Pacer. It lets the clients send a further share of the load, from 0 to 1.
 func (p *pacer) Release(share float64) {
 	if p.held != nil {
 		p.held.Release(share)
@@ -29,8 +29,11 @@ func (p *pacer) Release(share float64) {
 	}
 }
 
-// isBurstDue gives the first share a burst, and then each that completes a tenth, two tenths, four tenths and so on. So a long wait
-// for a step costs few requests. A share of a tenth always gets one.
+// isBurstDue reports whether a released share starts a burst of requests. The first share does, and so does each share of a tenth or more.
+// Smaller shares add up, and each burst doubles the sum that the next one needs.
+//
+// Suppose that a fault releases 0.01 at a time while it waits for a call. Bursts then start at the sums 0.01, 0.1, 0.2, 0.4 and 0.8. So a
+// long wait costs few requests.
 func (p *pacer) isBurstDue(share float64) bool {
 	const tenth = 0.1
 	p.mu.Lock()
@@ -43,7 +46,7 @@ func (p *pacer) isBurstDue(share float64) bool {
 	return share < 1 // the fault has ended
 }
 
-// AwaitBurst lets a fault keep a node away for the rest of a burst, given the time of its end.
+// AwaitBurst waits until a burst that was running at the given time has ended. A fault uses it to keep a node away for that long.
 func (p *pacer) AwaitBurst(ctx context.Context, since time.Duration) { p.awaitIdle(ctx, since) }
 
 // AwaitReleased implements fault.Pacer.

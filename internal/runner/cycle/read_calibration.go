@@ -28,8 +28,8 @@ func describedReader(p *plan) cluster.RowReader {
 	return reader
 }
 
-// missRounds is the number of rounds in which the reads of a missing key must go wrong, while those of a stored key work. Each round
-// has one more of the former, so that a service that fails every second or third request does not fit.
+// missRounds is the number of rounds in which each read of a missing key must go wrong, while a read of a stored key works. The rounds read
+// the missing key once, twice and three times. So a service that just fails every second or third request does not match.
 const missRounds = 3
 
 // calibrateRead reads a row that a node has, and an unwritten key.

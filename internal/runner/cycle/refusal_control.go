@@ -16,7 +16,7 @@ import (
 	"chaosctl/runner/event"
 )
 
-// The control for refusals may last lifeFactor times as long as the cluster that it stands for, and minControlTime more.
+// The time limit of the control for refusals is lifeFactor times the age of the original cluster, plus minControlTime.
 const (
 	lifeFactor     = 4
 	minControlTime = time.Minute
@@ -35,7 +35,9 @@ func lifeOf(c *cycle) []liveness.Request {
 	return life
 }
 
-// explainRefusals gives the lasting refusals of a cycle their causes. The cluster of that cycle must have ended.
+// explainRefusals finds out whether the faults have caused the lasting refusals of a cycle. It sends the same operations to a new cluster
+// without faults. If that refuses them too, the application has only run out of something, such as its stock. The cluster of the cycle must
+// have ended.
 func (r *Runner) explainRefusals(ctx context.Context, c *cycle) {
 	refusals := c.rec.history.Refusals
 	var err error

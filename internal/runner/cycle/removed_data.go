@@ -10,11 +10,13 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// removedData ends the waits for data that a control has removed. A campaign gives missing data the whole recovery limit, because it may
-// only be late. The control knows better once the service has done all work that came after the loss. Its methods are safe for concurrent
-// use, and its zero value stands for no loss.
+// removedData holds the time at which the control for losses has removed data, so that the control need not wait for that data. A campaign
+// gives missing data the whole recovery limit, because it may only be late. The control can stop as soon as the service has done all work
+// that came after the loss.
+//
+// Its methods are safe for concurrent use, and its zero value stands for no loss.
 type removedData struct {
-	at atomic.Int64 // a time.Duration; 0 unless the nodes had no copy that the control has spared
+	at atomic.Int64 // a time.Duration; 0 if there was no loss, or if the nodes may still have a copy of the data
 }
 
 func (r *removedData) since() (at time.Duration, isCertain bool) {
@@ -27,8 +29,8 @@ type forgetfulAuditor interface {
 	EvaluateWithout(ctx context.Context, n cluster.NodeConfig, invariant string, before time.Time) history.Evaluation
 }
 
-// lacksOnlyRemovedData reports whether an invariant holds for all operations since a certain loss. Until then, a worker may yet give the
-// ids of lost operations to later ones, and so hide the loss.
+// lacksOnlyRemovedData reports whether an invariant holds for all operations after the control's loss. The control must wait for that,
+// because a worker may still give the IDs of lost operations to later ones, and so hide the loss.
 func (a *audit) lacksOnlyRemovedData(ctx context.Context, name string, node int) bool {
 	at, isCertain := a.rec.removed.since()
 	auditor, canForget := a.auditor.(forgetfulAuditor)
@@ -38,14 +40,15 @@ func (a *audit) lacksOnlyRemovedData(ctx context.Context, name string, node int)
 	return auditor.EvaluateWithout(ctx, a.nodes.node(node).Config(), name, a.rec.started.Add(at)).Holds
 }
 
-// hasJustRestarted gives other roles a moment to bring the data back.
+// hasJustRestarted reports whether the last restart was less than stallTimeout ago. Other roles may still bring the data back.
 func (a *audit) hasJustRestarted() (has bool) {
 	now := a.rec.elapsed()
 	a.rec.withHistory(func(h *history.History) { has = now-h.UndisturbedFrom(now) < stallTimeout })
 	return has
 }
 
-// hasNoticedLoss reports whether an invariant has missed the data of a control for good. The others may be broken by that loss too.
+// hasNoticedLoss reports whether an invariant has finally missed the data that the control removed. The control then stops waiting for the
+// other invariants, which the same loss may have broken.
 func (a *audit) hasNoticedLoss() (has bool) {
 	if !a.plan.losesData() || a.hasJustRestarted() {
 		return false
@@ -61,7 +64,8 @@ func (a *audit) hasNoticedLoss() (has bool) {
 	return has
 }
 
-// lacksOnlyRemovedRows reports whether equal nodes show a write that has followed a certain loss. No log can hold older ones then.
+// lacksOnlyRemovedRows reports whether the nodes agree, and show a write from after the control's loss. Nodes apply their logs in order, so
+// the older, removed rows cannot appear any more.
 func (s *settler) lacksOnlyRemovedRows(readings []history.Observation) bool {
 	at, isCertain := s.rec.removed.since()
 	if !isCertain || !s.isEqual(readings) {

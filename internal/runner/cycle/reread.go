@@ -13,7 +13,8 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// Each cycle reads the namespaces that have waited longest. The last one of a cluster takes more time for that.
+// Each cycle rereads the earlier namespaces that have gone unread for longest, until its time for that is over. The last cycle on a cluster
+// gets more time.
 const (
 	rereadTime     = 30 * time.Millisecond
 	lastRereadTime = 3 * time.Second
@@ -133,8 +134,8 @@ func (re *rereader) awaitRows(ctx context.Context, s settledRows, hasAgreed bool
 	}
 }
 
-// placedKeys returns the keys of a sharded service that have their copies, so that other nodes need none. A node that was not read
-// may have one.
+// placedKeys returns the keys of a sharded service that have enough copies, so that the other nodes may lack them. It assumes that a node
+// which could not be read has a copy.
 func (re *rereader) placedKeys(s settledRows, readings []history.Observation) map[string]bool {
 	if !re.plan.traits.Sharded {
 		return nil

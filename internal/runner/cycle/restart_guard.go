@@ -27,7 +27,7 @@ type restartGuard struct {
 // suspects returns the nodes that may be restarted in a round after the first.
 func (g *restartGuard) suspects(round int) []int { return append(g.targets(round), g.mayExit()...) }
 
-// mayExit returns the nodes that rely on restarts. Any fault may end them, also long after they have stopped working.
+// mayExit returns the nodes whose role may exit and be restarted. Any fault may end such a node, even long after it has stopped working.
 func (g *restartGuard) mayExit() (nodes []int) {
 	for node := range g.plan.settings.Nodes {
 		if g.plan.roles.Of(node).Restarts {
@@ -66,7 +66,8 @@ func (g *restartGuard) isNeededAfterSettling(round int) bool {
 	return !g.plan.isSearch || len(g.suspects(round)) > 0
 }
 
-// check reports whether some nodes work. The requests of the liveness check are also the fresh operations for the invariants.
+// check reports whether some nodes work. It sends the requests of the liveness check, and then waits until the invariants hold for those
+// requests.
 func (g *restartGuard) check(ctx context.Context, nodes []int) bool {
 	if g.liveness.monitor == nil {
 		return true
@@ -80,8 +81,8 @@ func (g *restartGuard) check(ctx context.Context, nodes []int) bool {
 	return g.plan.settings.Rate > 0 || g.work.await(ctx) // clients with a fixed rate cannot pause
 }
 
-// watch runs the checks beside a round of a written schedule, until stop is called. It begins none that the round is too short to fail,
-// because the pause of the clients would only take the backlog from the next fault.
+// watch runs the checks beside a round of a written schedule, until stop is called. It begins no check if less than the recovery limit
+// remains of the round. Such a check could not fail, and its pause of the clients would leave the next fault without a backlog.
 func (g *restartGuard) watch(ctx context.Context, round int, faults *faultProgress) (stop func()) {
 	if g.plan.isSearch {
 		return func() {}

@@ -26,8 +26,8 @@ type deployment struct {
 
 	peaks map[string][]history.ResourceUsage // as History.EarlierPeaks
 
-	life     []liveness.Request // of the attempts below, for the control of refusals
-	attempts []history.Attempt  // that have ended on the cluster, in order
+	life     []liveness.Request // the operations of the attempts below, for the control of refusals
+	attempts []history.Attempt  // the attempts that have ended on the cluster, in order
 	cleanup  cleanupStack       // runs once all nodes have ended
 }
 
@@ -42,7 +42,7 @@ func newDeployment() *deployment {
 
 // pastCycles holds the facts that the cycles of a runner have found out about the system, on any cluster.
 type pastCycles struct {
-	writers           []int // of the last warm-up
+	writers           []int // the nodes that accepted changes in the last warm-up
 	hasWarmedUp       bool  // a cycle has reached its load
 	hasSettleTimedOut bool  // the nodes of a cycle did not agree in time
 	needsPeersToRead  bool  // a restarted node could not be read while it was cut off
@@ -53,7 +53,7 @@ type pastCycles struct {
 	effects           effects.Knowledge
 	served            map[string]liveness.Known // by workload and number of nodes
 
-	driverMargin time.Duration // for which drivers run before and after the faults of a round
+	driverMargin time.Duration // how long drivers run before and after the faults of a round
 }
 
 // clusterFailed handles a cluster that never worked. Before any cycle has reached its load, this

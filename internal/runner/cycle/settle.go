@@ -125,7 +125,7 @@ func (s *settler) readAgain(ctx context.Context, w *settling, readsAll bool) {
 	}
 }
 
-// assess reports whether the wait ends with the readings that began at a time, and whether the settle limit ends it.
+// assess reports whether the wait is over, given the readings that began at a time. isLate means that the settle limit has ended it.
 func (s *settler) assess(w *settling, began time.Duration) (isOver, isLate bool) {
 	state := s.state(w.last)
 	if state == load.Settled {
@@ -159,7 +159,7 @@ func (s *settler) hasRelapsed(readings []history.Observation) bool {
 	})
 }
 
-// quietDivisor gives the part of the recovery limit for which nodes that have moved on must not change.
+// quietDivisor divides the recovery limit. The result is how long the nodes must stay unchanged for hasMovedOn.
 const quietDivisor = 10
 
 // hasMovedOn reports whether nodes that lack a change have recovered without it: they are equal, have acknowledged changes since the

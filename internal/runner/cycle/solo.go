@@ -92,8 +92,8 @@ func (s *soloRounds) wouldMiss(round schedule.Round) bool {
 	return isAimed && wasTried && !wasHit
 }
 
-// awaitSoloAck takes the place of a burst before a round whose operation runs alone. It reports whether that client has been served.
-// If that takes long, the liveness check takes over, because only its wait can prove an outage.
+// awaitSoloAck proves that the service works before a round whose operation runs alone. Other rounds use a burst for that. It reports
+// whether the one client has been served. If that takes long, the liveness check takes over, because only its wait can prove an outage.
 func (c *chain) awaitSoloAck(ctx context.Context, bursts *clients.Bursts, hasFailed func() bool) bool {
 	if c.trySoloAck(ctx, bursts, cmp.Or(c.solo.last, schedule.AnyOperation), hasFailed) {
 		return true

@@ -18,7 +18,7 @@ const (
 	drawnRuns = 8
 	// lingerTime lets the requests pass that a node sends just after its response.
 	lingerTime = 30 * time.Millisecond
-	// timerTime lets those pass that a timer of a second sends, as for an outbox.
+	// timerTime is long enough to see the requests that a timer with a period of one second sends, as for an outbox.
 	timerTime = 1100 * time.Millisecond
 	// maxQueueing is the delay that the clients may cause each other. It leaves most of the default timeout to faults and other clusters.
 	maxQueueing = 500 * time.Millisecond

@@ -36,7 +36,7 @@ type warmer struct {
 	usage    *usageSampler
 	past     *pastCycles
 
-	firstID string // of the first write that was acknowledged
+	firstID string // the ID of the first write that was acknowledged
 }
 
 // limits returns the time for one write, which may have to connect first, and for all attempts on a node.

@@ -31,7 +31,7 @@ type workChecker struct {
 	audit    *audit
 
 	freshFrom time.Duration // earlier operations have been read back
-	lag       time.Duration // of the last wait, until the evaluation that has held; 0 if the first one did
+	lag       time.Duration // the length of the last wait, up to the evaluation that held; 0 if the first one held
 }
 
 // pendingInvariant is an invariant that has yet to hold at one node.
@@ -55,8 +55,8 @@ func (w *workChecker) applies() bool {
 	return canPause && needsCheck && hasInvariants && w.liveness.monitor != nil
 }
 
-// awaitWarmUp keeps the first fault from meeting a worker that is still starting. One without a port counts as ready at once, so it
-// gets its time for that here.
+// awaitWarmUp waits until the workers have done the work of the warm-up, so that the first fault meets none that is still starting. A
+// worker without a port counts as ready at once, so this wait may take the rest of the time allowed for a start.
 func (w *workChecker) awaitWarmUp(ctx context.Context) {
 	if !w.applies() {
 		return
@@ -78,7 +78,7 @@ func (w *workChecker) await(ctx context.Context) bool {
 	return w.awaitAll(ctx, w.pending(true), w.plan.settings.recoveryLimit())
 }
 
-// awaitJudged is await without the invariants that may only need more load.
+// awaitJudged is like await, but leaves out the invariants that have never held. Those may only need more load.
 func (w *workChecker) awaitJudged(ctx context.Context) bool {
 	if !w.applies() {
 		return true
@@ -87,8 +87,11 @@ func (w *workChecker) awaitJudged(ctx context.Context) bool {
 	return w.awaitAll(ctx, pending, w.plan.settings.recoveryLimit())
 }
 
-// pending leaves out the invariants that are overdue already. One that has never held may need more load, as "over 50 orders are paid"
-// does. Drivers cannot pause, but their requests are not read back either.
+// pending returns the invariants to wait for: those that hold eventually, and are not overdue already.
+//
+// Not all of them are judged. One that has never held may need more load, as "over 50 orders are paid" does. One that has held may be
+// broken by drivers, which cannot pause. An invariant with "each" is always judged, because it reads back only the operations of the
+// clients.
 func (w *workChecker) pending(hasLoadBegun bool) (all []*pendingInvariant) {
 	w.rec.withHistory(func(h *history.History) {
 		hasDrivers := hasLoadBegun && slices.ContainsFunc(h.Drivers, runsDuringLoad)
@@ -161,8 +164,9 @@ func (w *workChecker) evaluate(ctx context.Context, pending []*pendingInvariant,
 	return true
 }
 
-// dropDecided records no success of an invariant with each, which says nothing about the earlier operations. The final evaluation
-// reports a condition that cannot be applied.
+// dropDecided returns the invariants that are still open. It records those that hold, except the ones with "each": this wait has read back
+// only the newest operations, which proves nothing about earlier ones. It also drops a condition that cannot be applied, which the final
+// evaluation reports.
 func (w *workChecker) dropDecided(pending []*pendingInvariant) (open []*pendingInvariant) {
 	for _, p := range pending {
 		if p.last.Holds && p.Each == "" {

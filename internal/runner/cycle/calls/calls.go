@@ -18,7 +18,7 @@ import (
 // Occurrence is one of the system calls behind a Call.
 type Occurrence struct {
 	crashplan.Call
-	Variant string // that it was the first to have; empty if there is none
+	Variant string // the trait that no earlier occurrence had, such as "number 9 in a row"; empty if there is none
 	Number  int    // from 1
 	Total   int    // of the Call; only Log.Firsts sets it
 	At      time.Duration
