@@ -29,7 +29,8 @@ type chain struct {
 	survey   *surveyor
 	database *databaseObserver
 
-	solo soloRounds
+	solo  soloRounds
+	began time.Time // when the first round began; the time of later waits for recovery counts too
 }
 
 // run runs rounds until a node needs a restart, or the nodes must settle. Without bursts, it runs one.
@@ -56,9 +57,11 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 		bursts.Prime(limited)
 		cancel()
 	}
-	began := time.Now()
+	if c.began.IsZero() {
+		c.began = time.Now()
+	}
 	for at := from; ; {
-		at.next = c.nextWorthwhile(at.next, began)
+		at.next = c.nextWorthwhile(at.next)
 		if at.next == len(c.plan.schedule.Rounds) {
 			return progress{next: at.next}, nil
 		}
@@ -101,9 +104,9 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 }
 
 // nextWorthwhile returns the first round from a given one that the search has time for, or else the number of rounds.
-func (c *chain) nextWorthwhile(round int, began time.Time) int {
+func (c *chain) nextWorthwhile(round int) int {
 	rounds := c.plan.schedule.Rounds
-	if c.plan.hasOverrun(began) {
+	if c.plan.hasOverrun(c.began) {
 		return len(rounds)
 	}
 	for c.plan.isSearch && round < len(rounds) && c.solo.wouldMiss(rounds[round]) {

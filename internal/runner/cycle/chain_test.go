@@ -74,6 +74,19 @@ func TestLaterRestartHidesNoOutage(t *testing.T) {
 	})
 }
 
+func TestRestartGivesAChainNoFurtherTime(t *testing.T) {
+	simulate(t, chainOf(10, "pause(for=2s)", "kill(node=1)"), func(t *testing.T, f *fixture) {
+		f.Generated = true
+		f.Deadline = time.Now().Add(time.Hour)
+		f.LoadLimit = 5 * time.Second
+		o := f.run()
+		o.want(metrics.Pass, metrics.AckedLostCheck)
+		if faults := len(o.h.FaultWindows); faults < 3 || faults > 6 {
+			t.Errorf("%d faults began, and three pauses use up the time", faults)
+		}
+	})
+}
+
 func TestChainEndsWithTheSearch(t *testing.T) {
 	simulate(t, chainOf(20, "pause(for=2s)"), func(t *testing.T, f *fixture) {
 		f.Generated = true
