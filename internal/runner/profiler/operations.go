@@ -73,8 +73,8 @@ func caused(roles history.Roles, runs int, sinceBegan, sinceResponded, sinceEnde
 }
 
 func countOf(traffic protocol.Traffic, name string) int {
-	i := slices.IndexFunc(traffic.Entries, func(e protocol.Entry) bool { return e.Name == name })
-	if i < 0 {
+	i, isFound := slices.BinarySearchFunc(traffic.Entries, name, func(e protocol.Entry, name string) int { return cmp.Compare(e.Name, name) })
+	if !isFound {
 		return 0
 	}
 	return traffic.Entries[i].Count

@@ -8,8 +8,10 @@ import (
 )
 
 const (
-	maxEntries = 256
-	otherNames = "*" // counts the names that a full catalog lacks
+	// maxEntries leaves room for the requests of the load after the migrations of a large application, which use thousands of names.
+	maxEntries       = 4096
+	maxValuePrefixes = 256
+	otherNames       = "*" // counts the names that a full catalog lacks
 
 	// More different words than these after the same text are values.
 	maxWordsAfterPlural = 2  // GET /plans/gold
@@ -57,7 +59,7 @@ func (c *Catalog) Add(r Request) {
 		Name: name, Protocol: r.Protocol, Count: 1, IsHandshake: r.IsHandshake, IsRead: r.IsRead, IsOneWay: r.IsOneWay,
 		Errors: r.possibleErrors(),
 	})
-	if isNew && mayEndWithValue(r) && len(c.valuePrefixes) < maxEntries {
+	if isNew && mayEndWithValue(r) && len(c.valuePrefixes) < maxValuePrefixes {
 		c.mergeSiblings(name)
 	}
 }

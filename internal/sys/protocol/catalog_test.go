@@ -68,10 +68,26 @@ func TestCatalogKeepsRoutesApart(t *testing.T) {
 
 func TestFullCatalogCountsTheRestTogether(t *testing.T) {
 	var catalog protocol.Catalog
-	for i := range 1000 {
+	for i := range 5000 {
 		catalog.Add(protocol.Request{Name: fmt.Sprint("UPDATE t", i), Protocol: protocol.MySQL})
 	}
-	if got := catalog.Entries(); len(got) != 257 || got[0].Name != "*" || got[0].Count != 744 {
+	if got := catalog.Entries(); len(got) != 4097 || got[0].Name != "*" || got[0].Count != 904 {
 		t.Errorf("got %d entries, beginning with %v", len(got), got[0])
+	}
+}
+
+func TestMigrationsLeaveRoomForTheLoad(t *testing.T) {
+	var catalog protocol.Catalog
+	for table := range 200 {
+		for _, verb := range []string{"CREATE TABLE", "ALTER TABLE", "CREATE INDEX", "UPDATE", "SELECT FROM"} {
+			name := fmt.Sprint(verb, " t", table)
+			catalog.Add(protocol.Request{Name: "PREPARE " + name, Protocol: protocol.PostgreSQL})
+			catalog.Add(protocol.Request{Name: name, Protocol: protocol.PostgreSQL})
+		}
+	}
+	beforeLoad := catalog.Since(protocol.Traffic{})
+	catalog.Add(protocol.Request{Name: "INSERT INTO orders", Protocol: protocol.PostgreSQL})
+	if got := catalog.Since(beforeLoad); len(got.Entries) != 1 || got.Entries[0].Name != "INSERT INTO orders" {
+		t.Errorf("got %+v", got)
 	}
 }
