@@ -150,6 +150,13 @@ func listRequestPoints(transactions []transaction, suspects []Address) (points [
 			points = append(points, p)
 		}
 	}
+	// A large migration has more distinct commits than a sweep has time for. So they begin with the first and the last, and then halve the
+	// gaps, which samples the whole migration.
+	slices.SortStableFunc(points, func(a, b requestPoint) int {
+		spreadA := crashplan.TurnOf(a.Commit-1, len(transactions))
+		spreadB := crashplan.TurnOf(b.Commit-1, len(transactions))
+		return cmp.Or(cmp.Compare(a.turn, b.turn), cmp.Compare(spreadA, spreadB))
+	})
 	type faultKind struct {
 		fault   string
 		isAfter bool

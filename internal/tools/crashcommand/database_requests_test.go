@@ -36,6 +36,14 @@ func TestDistinctCommitsGetTheirKillFirst(t *testing.T) {
 	}
 }
 
+func TestShortSweepSamplesTheWholeMigration(t *testing.T) {
+	points := listRequestPoints(commitsNamed(slices.Repeat([]string{"CREATE TABLE"}, 65)...), nil)
+	first := each.Map(points[:9], func(p requestPoint) int { return p.Commit })
+	if want := []int{1, 65, 33, 17, 49, 9, 41, 25, 57}; !slices.Equal(first, want) {
+		t.Errorf("the first points are at the commits %v, want %v", first, want)
+	}
+}
+
 func TestTransactionsOfTwoConnectionsStayApart(t *testing.T) {
 	write := func(name string, connection int) request {
 		return request{address: Address{Call: name}, connection: connection, canFail: name != "COMMIT", mayCommit: name == "COMMIT"}

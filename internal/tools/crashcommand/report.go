@@ -79,9 +79,11 @@ func withFew[T comparable](all, values []T) []T {
 func (r *Report) skip(points int, took time.Duration, areRepetitions bool) {
 	if areRepetitions {
 		r.note("each distinct call was tried; %d points that repeat one were skipped after %v, and --for gives more time", points, took)
-	} else {
-		r.doubt("%d points were not checked within %v; --for gives more time", points, took)
+		return
 	}
+	tried := max(1, r.Total-points)
+	needed := took / time.Duration(tried) * time.Duration(r.Total)
+	r.doubt("%d points were not checked within %v; --for gives more time, and all need about %v", points, took, needed.Round(time.Second))
 }
 
 // conclude derives the verdict and the counts from the points.
