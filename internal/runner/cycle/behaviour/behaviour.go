@@ -6,11 +6,11 @@ import (
 	"hash/fnv"
 	"io/fs"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
+	"chaosctl/internal/sys/filecall"
 	"chaosctl/metrics"
 )
 
@@ -74,8 +74,6 @@ func looksLikeID(word string) bool {
 	return isHex || strings.ContainsFunc(word, unicode.IsDigit) || strings.ContainsFunc(word[1:], unicode.IsUpper)
 }
 
-var variablePart = regexp.MustCompile(`[A-Za-z]*[0-9][A-Za-z0-9]*`)
-
 // AddFileChanges records the kinds of files that differ between two results of ListFiles, unless one is incomplete.
 func (c *Collector) AddFileChanges(before, now []string) {
 	if max(len(now), len(before)) < maxListedFiles {
@@ -87,7 +85,7 @@ func (c *Collector) AddFileChanges(before, now []string) {
 func (c *Collector) addMissing(operation string, files, sorted []string) {
 	for _, file := range files {
 		if _, found := slices.BinarySearch(sorted, file); !found {
-			c.add(fmt.Sprintf("%s%s%.60s", metrics.FileBehaviour, operation, variablePart.ReplaceAllString(filepath.Base(file), "*")))
+			c.add(fmt.Sprintf("%s%s%.60s", metrics.FileBehaviour, operation, filecall.Pattern(filepath.Base(file))))
 		}
 	}
 }

@@ -28,3 +28,11 @@ func TestFileChanges(t *testing.T) {
 		t.Errorf("reached %q, want %q", c.All(), want)
 	}
 }
+
+func TestUploadsWithRandomNamesAreOneBehaviour(t *testing.T) {
+	c := NewCollector(&Known{})
+	c.AddFileChanges(nil, []string{"d/0b1e7c2a-11f0-4c1d-aaac-5d2f8e9b7a10.txt", "d/7c2a0b1e-adad-41d4-9f3b-8e9b7a105d2f.txt"})
+	if want := []string{metrics.FileBehaviour + "create *.txt"}; !slices.Equal(c.All(), want) {
+		t.Errorf("reached %q, want %q", c.All(), want)
+	}
+}
