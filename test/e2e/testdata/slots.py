@@ -39,6 +39,11 @@ with open("slots", "rb") as stored:
 
 fd = os.open("slots", os.O_RDWR | (os.O_DIRECT if HABIT == "direct" else 0))
 memory, aligned, lock = mmap.mmap(fd, SIZE), mmap.mmap(-1, SLOT), threading.Lock()
+if HABIT.startswith("mapped"):
+    # Since Linux 6.16, ext4 may cache many slots in one large folio. The next write to such a folio would then save a slot whose own
+    # sync has failed, and nothing would be lost. These calls give each slot a page of its own.
+    os.posix_fadvise(fd, 0, 0, os.POSIX_FADV_DONTNEED)
+    memory.madvise(mmap.MADV_RANDOM)
 
 
 def store(key, value):
