@@ -98,6 +98,9 @@ func flagSections(c *cli.Command) []appdoc.Section {
 		return []appdoc.Section{{Items: items}}
 	}
 	groups := flagGroups()
+	if c.Name == "crash-points" {
+		return arrange(items, append(crashPointGroups(), groups...))
+	}
 	if common, first := &groups[0], bareName(items[0]); !slices.Contains(strings.Fields(common.names), first) {
 		common.names = first + " " + common.names
 	}

@@ -43,6 +43,15 @@ func flagGroups() []group {
 	}
 }
 
+// crashPointGroups keep the flags for a command apart from those for a service, because crash-points tests only one of them at a time.
+func crashPointGroups() []group {
+	return []group{
+		{"Common", "system set for seed point fail-fast"},
+		{"With a COMMAND", "fault check ignore known allow no-overlay timeout"},
+		{"For a service", "bin workload writes concurrency guarantees include-start whole-appends crashes-only"},
+	}
+}
+
 // arrange puts each item into the first group that names it, and leaves out empty groups.
 func arrange(items []appdoc.Item, groups []group) (sections []appdoc.Section) {
 	rest := slices.Clone(items)
