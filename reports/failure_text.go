@@ -87,7 +87,8 @@ func describeUnsynced(cut *metrics.PowerCut) (sentences []string) {
 	if len(names) < 2 {
 		return sentences
 	}
-	caveat := fmt.Sprintf("the power cut undid changes of %d files, of which some may be harmless:", len(names))
+	// The evidence has a limited number of entries, and each may stand for several files.
+	caveat := fmt.Sprintf("the power cut undid changes of at least %d files, of which some may be harmless:", len(names))
 	return append([]string{caveat}, sentences[:min(len(sentences), shownFiles)]...)
 }
 

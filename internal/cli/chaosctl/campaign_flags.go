@@ -106,11 +106,11 @@ func (env Env) newPlan(c *cli.Context, q campaign.Request) (*campaign.Plan, erro
 		if p.Search != nil || slices.Contains(q.Faults, campaign.AllFaults) {
 			what = "faults"
 		}
-		reasons := "\n" + termtext.Escape(p.LeftOut.Error())
+		reasons := "\n  " + strings.ReplaceAll(termtext.Escape(p.LeftOut.Error()), "\n", "\n  ")
 		if env.StderrTTY && !c.Bool(flagVerbose) {
 			reasons = " --verbose says which, and why."
 		}
-		fmt.Fprintf(env.Stderr, "Some %s are left out:%s\n", what, reasons)
+		fmt.Fprintf(env.Stderr, "Some %s are left out, and the campaign runs without them:%s\n", what, reasons)
 	}
 	return p, err
 }

@@ -1,5 +1,11 @@
 package cycle
 
+import "regexp"
+
+// refusesRoot matches the message about a node that has exited at its start because it does not want to run as root. In a sandbox,
+// nodes have the user ID 0 even if an ordinary user runs chaosctl, who therefore does not expect that.
+var refusesRoot = regexp.MustCompile(`(?is)ended before it was ready.*\b(as|by|from) (the )?["']?(root|superuser)\b`)
+
 // AdviceOf returns a key that the description lacks and that may explain a failure, judging by the adapter's requests so far, or "".
 func AdviceOf(adapter any) string {
 	if adviser, ok := adapter.(interface{ Advice() string }); ok {
@@ -8,8 +14,11 @@ func AdviceOf(adapter any) string {
 	return ""
 }
 
-// WithAdvice adds the advice of an adapter to the message of a failure.
+// WithAdvice adds advice on the description to the message of a failure.
 func WithAdvice(message string, adapter any) string {
+	if refusesRoot.MatchString(message) {
+		return message + `; if it refuses to run as root, add "user: nobody" to its node or role, which needs no privileges`
+	}
 	if advice := AdviceOf(adapter); advice != "" {
 		return message + "; " + advice
 	}

@@ -180,7 +180,7 @@ func (s Schedule) CheckQuorum(quorum int) error {
 			lost += f.DisksLost(quorum)
 		}
 		if lost >= quorum {
-			return s.problem(fmt.Sprintf("an acknowledged write has %d copies, but %d disks are lost at the same time", quorum, lost))
+			return s.problem(fmt.Sprintf("it loses as many disks at once (%d) as an acknowledged write has copies (%d), or more", lost, quorum))
 		}
 	}
 	return nil

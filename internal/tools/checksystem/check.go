@@ -33,7 +33,11 @@ func (c *testCluster) diagnoses() []step {
 	steps := []step{{name: "start", isBasic: true, run: func(ctx context.Context) (string, error) {
 		began := time.Now()
 		err := c.start(ctx)
-		return fmt.Sprintf("%d nodes were ready after %v", c.Nodes, time.Since(began).Round(time.Millisecond)), err
+		took := time.Since(began).Round(time.Millisecond)
+		if c.Nodes == 1 {
+			return fmt.Sprintf("the node was ready after %v", took), err
+		}
+		return fmt.Sprintf("%d nodes were ready after %v", c.Nodes, took), err
 	}}}
 	if c.attached != nil {
 		steps = c.attachSteps()

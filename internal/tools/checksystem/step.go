@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"chaosctl/cluster"
 	"chaosctl/internal/input/unreadable"
@@ -81,6 +82,9 @@ func failedRole(err error) string {
 	return ""
 }
 
+// quickStep is how long a step may run without a line of progress. Those for parts that the description lacks end at once.
+const quickStep = 200 * time.Millisecond
+
 // runSteps reports whether all steps have passed. After an error, it skips those that would fail for the same reason.
 func (c *testCluster) runSteps(ctx context.Context, steps []step, emit func(any) error) (hasPassed bool, _ error) {
 	hasPassed = true
@@ -88,9 +92,10 @@ func (c *testCluster) runSteps(ctx context.Context, steps []step, emit func(any)
 		if s.applies != nil && !s.applies() {
 			continue
 		}
-		c.Progress("checking " + s.name)
+		announcement := time.AfterFunc(quickStep, func() { c.Progress("checking " + s.name) })
 		watched, exchanges := exchange.Watch(ctx)
 		details, err := s.runReadable(watched)
+		announcement.Stop()
 		if ctx.Err() != nil {
 			return false, context.Cause(ctx)
 		}
