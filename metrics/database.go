@@ -266,6 +266,9 @@ func (c *DatabaseComparison) DescribeCoverage() (compared string, leftOut []stri
 	add("tables whose undisturbed changes vary: ", varying)
 	add("tables too large to compare: ", large)
 	add("the changes of operations that were mostly declined: ", c.Unlearned)
+	if c.Compared == 1 {
+		return "the database was compared after 1 fault", leftOut
+	}
 	return fmt.Sprintf("the database was compared after %d faults", c.Compared), leftOut
 }
 

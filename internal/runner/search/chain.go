@@ -172,12 +172,19 @@ func (c *chain) finish(first *target) Cycle {
 	c.cycle.Schedule = strings.TrimSpace(strings.Join(rounds, " then at once ") + " " + c.options.String())
 	c.cycle.Observes = first.observes
 	if first.isSolo && first.observes == profile.Nothing {
-		c.cycle.Limit = maxOverrun * max(c.cycle.plannedTime(), c.speed.chainTime())
+		c.cycle.Limit = c.sweepLimit()
 	}
 	if first.burst > 0 {
 		c.cycle.load = setup{workload: first.workload, burst: c.options.Burst, hasLargeValues: first.hasLargeValues}
 	}
 	return c.cycle
+}
+
+// sweepLimit returns the time after which a chain of the sweep begins no further round. A chain may always take its planned time.
+func (c *chain) sweepLimit() time.Duration {
+	planned := c.cycle.plannedTime()
+	withOverrun := maxOverrun * max(planned, c.speed.chainTime())
+	return max(planned, min(withOverrun, c.remaining/overrunShare))
 }
 
 // setLoad sets the clients and the number of changes of a cycle, given its number of rounds.

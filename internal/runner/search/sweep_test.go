@@ -198,3 +198,17 @@ func TestRequestToAnOptionalRoleFailsBeyondTheLimit(t *testing.T) {
 		t.Error("a request to the database must fail for that long too")
 	}
 }
+
+func TestSlowSweepLeavesTimeForTheGuarantees(t *testing.T) {
+	const remaining = 210 * time.Second
+	c := shop()
+	c.survey.StartMS = 40_000
+	config := shopConfig(t, 1)
+	config.For = 5 * time.Minute
+	g := search.New(config)
+	survey := g.Next(config.For, search.MaxCycles)
+	c.runCycles(t, config, g, survey)
+	if limit := g.Continue(survey[0], remaining, 1)[0].Limit; limit == 0 || limit > remaining/3 {
+		t.Errorf("the first chain may take %v of the remaining %v", limit, remaining)
+	}
+}
