@@ -78,16 +78,29 @@ func TestGrowth(t *testing.T) {
 			}
 		}
 	}
+	// memory takes the MiB before the load, after it, and after each repetition.
+	memory := func(mebibytes ...uint64) func(*history.History) {
+		return func(h *history.History) {
+			repeated(false)(h)
+			for i := range h.Usage {
+				h.Usage[i].OpenFiles = 20
+				h.Usage[i].RSSBytes = mebibytes[i] << 20
+			}
+		}
+	}
 	checkCases(t, "growth", map[string]testCase{
-		"constant":     {change: use(func(*history.ResourceUsage) {}), want: passes()},
-		"a cache":      {change: use(func(u *history.ResourceUsage) { u.RSSBytes += 100 << 20 }), want: passes()},
-		"memory leak":  {change: use(func(u *history.ResourceUsage) { u.RSSBytes += 300 << 20 }), want: fails()},
-		"file leak":    {change: use(func(u *history.ResourceUsage) { u.OpenFiles += 300 }), want: fails()},
-		"endless log":  {change: use(func(u *history.ResourceUsage) { u.DiskBytes += 300 << 20 }), want: fails()},
-		"restarted":    {change: use(func(u *history.ResourceUsage) { u.PID, u.RSSBytes = 8, 400<<20 }), want: notGating(inconclusive())},
-		"not measured": {want: notGating(inconclusive())},
-		"pool":         {change: repeated(false), want: passes()},
-		"at its limit": {change: repeated(true), want: fails()},
+		"garbage of a large process": {change: memory(240, 380, 460, 540), want: notGating(inconclusive())},
+		"leak of a large process":    {change: memory(240, 440, 640, 840), want: fails()},
+		"leak of a small process":    {change: memory(40, 180, 260, 340), want: fails()},
+		"constant":                   {change: use(func(*history.ResourceUsage) {}), want: passes()},
+		"a cache":                    {change: use(func(u *history.ResourceUsage) { u.RSSBytes += 100 << 20 }), want: passes()},
+		"memory leak":                {change: use(func(u *history.ResourceUsage) { u.RSSBytes += 300 << 20 }), want: fails()},
+		"file leak":                  {change: use(func(u *history.ResourceUsage) { u.OpenFiles += 300 }), want: fails()},
+		"endless log":                {change: use(func(u *history.ResourceUsage) { u.DiskBytes += 300 << 20 }), want: fails()},
+		"restarted":                  {change: use(func(u *history.ResourceUsage) { u.PID, u.RSSBytes = 8, 400<<20 }), want: notGating(inconclusive())},
+		"not measured":               {want: notGating(inconclusive())},
+		"pool":                       {change: repeated(false), want: passes()},
+		"at its limit":               {change: repeated(true), want: fails()},
 		"not repeated": {want: notGating(inconclusive()), change: func(h *history.History) {
 			use(func(u *history.ResourceUsage) { u.OpenFiles += 300 })(h)
 			h.RepeatsLoad = true

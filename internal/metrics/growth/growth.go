@@ -32,7 +32,7 @@ type Rise struct {
 func (r Rise) Share() float64 { return min(1, 2*r.Resource.free/r.surplus()) }
 
 // NeedsLastConfirmation reports whether one more repetition can make the rise a leak.
-func (r Rise) NeedsLastConfirmation() bool { return r.confirmed == Confirmations-1 }
+func (r Rise) NeedsLastConfirmation() bool { return r.confirmed >= Confirmations-1 }
 
 // Rises returns those of all processes, in the order of the nodes.
 func Rises(h *history.History) (all []Rise) {
@@ -57,7 +57,7 @@ func risesOf(h *history.History, p Process, resource Resource) (all []Rise) {
 			}
 		case open.goesOn(h, resource.Between(h, p.Samples[i], u)):
 			open.confirmed++
-			if open.confirmed == Confirmations {
+			if open.confirmed >= Confirmations && !open.mayBeGarbage(u) {
 				return append(all, open.decide(h, Leak, u))
 			}
 		default:
@@ -87,6 +87,14 @@ func (r Rise) goesOn(h *history.History, repetition Change) bool {
 	}
 	expected := r.surplus() * float64(repetition.Writes) / float64(r.Writes)
 	return repetition.Writes > 0 && repetition.surplus() > min(expected, r.Resource.free)/2
+}
+
+// mayBeGarbage reports whether the usage at a sample is still so low that a garbage collector may not have run yet.
+//
+// A collector lets the heap grow in proportion to the live data. Suppose that a Node.js process has 240 MiB, of which half is its heap.
+// It can grow by 200 MiB at a steady pace, like a leak, until the next full collection. So its rise stays undecided below 720 MiB.
+func (r Rise) mayBeGarbage(u history.ResourceUsage) bool {
+	return r.Resource.amount(u) < r.Resource.garbageFactor*r.Resource.amount(r.From)
 }
 
 // decide extends a rise to the sample that has decided it.

@@ -17,6 +17,8 @@ type Resource struct {
 	// The allowance of a process: what it may add in any case, and for each write, including indexes and logs.
 	free, perWrite float64
 	hasLimit       bool // at which a leak stops growing, and requests fail instead
+	// garbageFactor is the multiple of its earlier usage that a process may reach with garbage alone. It is 0 if there is no garbage.
+	garbageFactor float64
 }
 
 // Resources returns all that are measured.
@@ -25,7 +27,8 @@ func Resources() []Resource {
 	return []Resource{
 		{
 			Name: "memory_mib", Format: "the memory of %s grew by %.0f MiB during %d writes", free: 128, perWrite: 16.0 / 1024,
-			amount: func(u history.ResourceUsage) float64 { return float64(u.RSSBytes) / mebi },
+			garbageFactor: 3,
+			amount:        func(u history.ResourceUsage) float64 { return float64(u.RSSBytes) / mebi },
 		},
 		{
 			Name: "disk_mib", Format: "the files of %s grew by %.0f MiB during %d writes", free: 128, perWrite: 16.0 / 1024,

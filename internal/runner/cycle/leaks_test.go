@@ -33,10 +33,11 @@ func TestOnlyGrowthThatGoesOnFails(t *testing.T) {
 		usage func(writes, faults int) (mebibytes, files int)
 		want  metrics.Verdict
 	}{
-		"leaked files":       {func(writes, _ int) (int, int) { return 0, 4 * writes }, metrics.Fail},
-		"leaked memory":      {func(writes, _ int) (int, int) { return 2 * writes, 0 }, metrics.Fail},
-		"full pool":          {func(writes, _ int) (int, int) { return 0, min(10*writes, 600) }, metrics.Pass},
-		"pool that is later": {func(writes, _ int) (int, int) { return 0, min(4*writes, 700) }, metrics.Pass},
+		"leaked files":            {func(writes, _ int) (int, int) { return 0, 4 * writes }, metrics.Fail},
+		"leaked memory":           {func(writes, _ int) (int, int) { return 2 * writes, 0 }, metrics.Fail},
+		"leak of a large process": {func(writes, _ int) (int, int) { return 240 + 2*writes, 0 }, metrics.Fail},
+		"full pool":               {func(writes, _ int) (int, int) { return 0, min(10*writes, 600) }, metrics.Pass},
+		"pool that is later":      {func(writes, _ int) (int, int) { return 0, min(4*writes, 700) }, metrics.Pass},
 	} {
 		for _, schedule := range []string{"none", "pause(for=20s)", "kill", "partition then kill", "kill with(workload=mixed,writes=200)"} {
 			t.Run(name+"/"+schedule, func(t *testing.T) {
