@@ -202,6 +202,7 @@ func (d *databaseObserver) alone(ctx context.Context, do func()) {
 	if monitor := d.work.liveness.monitor; monitor != nil {
 		monitor.Suspend(suspended)
 	}
+	d.work.liveness.awaitIdle(ctx)
 	do()
 }
 

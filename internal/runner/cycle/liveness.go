@@ -194,6 +194,35 @@ func (l *livenessChecker) await(ctx context.Context) {
 	}
 }
 
+// standBack keeps the requests of the checks away from a fault that aims at one operation, and would otherwise hit them. It waits for
+// the running check and its changes. No periodic check begins until resume is called, but at most for the time of shortWait, because a
+// long fault must still be checked.
+func (l *livenessChecker) standBack(ctx context.Context) (resume func()) {
+	if l.monitor == nil {
+		return func() {}
+	}
+	limited, cancel := context.WithTimeout(ctx, l.plan.settings.recoveryLimit())
+	defer cancel()
+	resumeChecks := l.monitor.Postpone(limited)
+	l.awaitIdle(ctx)
+	timer := time.AfterFunc(l.shortWait(), resumeChecks)
+	return func() {
+		timer.Stop()
+		resumeChecks()
+	}
+}
+
+// awaitIdle waits until no change is in flight. A check ends at the first response, so its other attempts may outlast it. The wait is
+// short, because an attempt may hang until its timeout.
+func (l *livenessChecker) awaitIdle(ctx context.Context) {
+	limited, cancel := context.WithTimeout(ctx, l.shortWait())
+	defer cancel()
+	poll(limited, func(int) bool { return clients.Direct{Load: l.load.clients}.IsIdle() })
+}
+
+// shortWait returns a fifth of the recovery limit. A chain waits as long before its first check.
+func (l *livenessChecker) shortWait() time.Duration { return l.plan.settings.recoveryLimit() / 5 }
+
 // awaitChange replaces await in the control for losses. It reports whether the service has acknowledged a change within the given time.
 func (l *livenessChecker) awaitChange(ctx context.Context, patience time.Duration) bool {
 	if l.monitor == nil {

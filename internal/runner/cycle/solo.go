@@ -30,6 +30,7 @@ func (r *round) runSolo(ctx context.Context, operation string) error {
 	if !r.bursts.Rest(limited) { // the first client may still be busy
 		return r.runFaults(ctx)
 	}
+	defer r.injector.liveness.standBack(ctx)()
 	active, end := context.WithCancel(ctx)
 	var client sync.WaitGroup
 	client.Go(func() {

@@ -2,6 +2,7 @@ package cycle_test
 
 import (
 	"context"
+	"strings"
 	"testing"
 	"time"
 
@@ -32,6 +33,23 @@ func TestOperationRunsAloneDuringItsFault(t *testing.T) {
 			}
 			if runs < 2 {
 				t.Errorf("%s ran %d times during its fault", name, runs)
+			}
+		}
+	})
+}
+
+// The liveness check starts a further attempt beside a slow one, and ends at the first response. The fault must not hit the other one.
+func TestFaultOfALoneOperationWaitsForTheLivenessCheck(t *testing.T) {
+	const round = `on operation "browse" pause(node=2,for=300ms)`
+	simulate(t, strings.Repeat(round+" then at once ", 9)+round+" with(burst=1)", func(t *testing.T, f *fixture) {
+		f.Server = queueingShop{f.openShop(1), make(chan struct{}, 100), 700 * time.Millisecond}
+		o := f.run()
+		o.want(metrics.Pass)
+		for _, w := range o.h.FaultWindows {
+			for _, op := range o.h.Operations {
+				if op.ID == "order" && op.Invoked < w.InjectStarted && op.Returned > w.InjectStarted {
+					t.Errorf("an order of client %d was in flight from %v to %v, and a fault began at %v", op.Process, op.Invoked, op.Returned, w.InjectStarted)
+				}
 			}
 		}
 	})

@@ -6,6 +6,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"chaosctl/cluster"
@@ -81,6 +82,8 @@ type Monitor struct {
 	baseline *baseline
 	requests sync.WaitGroup // attempts may outlast their check
 	demands  chan demand
+
+	postponements atomic.Int32 // see Postpone
 
 	turn       chan struct{} // has an element while a check runs; guards the fields below
 	period     period
@@ -196,7 +199,8 @@ func (m *Monitor) isDue() bool {
 	if m.period.checkedAt != history.Never {
 		due = m.period.checkedAt + m.config.repeatDelay()
 	}
-	return !m.config.IsSurvey && len(m.period.owing) > 0 && m.config.Elapsed() >= due
+	mayBegin := !m.config.IsSurvey && m.postponements.Load() == 0
+	return mayBegin && len(m.period.owing) > 0 && m.config.Elapsed() >= due
 }
 
 // checkPeriod reports whether the period has lasted until the end of the check.

@@ -2,6 +2,7 @@ package liveness
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"chaosctl/runner/load"
@@ -57,6 +58,18 @@ func (m *Monitor) AwaitChange(ctx context.Context, patience time.Duration, isApp
 	defer cancel()
 	m.run(limited, c, m.config.Survivors, func(ctx context.Context) { isServed = c.await(ctx, c.deal([]load.Step{step})) })
 	return isServed
+}
+
+// Postpone keeps periodic checks from beginning until resume is called. Unlike Suspend, it holds no client back, and the monitor still
+// notices which nodes owe service. It waits for a running check, but not beyond the end of ctx.
+func (m *Monitor) Postpone(ctx context.Context) (resume func()) {
+	m.postponements.Add(1)
+	select {
+	case m.turn <- struct{}{}:
+		<-m.turn
+	case <-ctx.Done():
+	}
+	return sync.OnceFunc(func() { m.postponements.Add(-1) })
 }
 
 // Suspend waits for the running check. It then keeps the clients and further checks from sending requests, until ctx ends.
