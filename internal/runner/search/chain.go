@@ -183,7 +183,7 @@ func (c *chain) finish(first *target) Cycle {
 // sweepLimit returns the time after which a chain of the sweep begins no further round. A chain may always take its planned time.
 func (c *chain) sweepLimit() time.Duration {
 	planned := c.cycle.plannedTime()
-	withOverrun := maxOverrun * max(planned, c.speed.chainTime())
+	withOverrun := max(maxOverrun*planned, leastSweepLimit)
 	return max(planned, min(withOverrun, c.remaining/overrunShare))
 }
 

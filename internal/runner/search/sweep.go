@@ -16,8 +16,10 @@ const (
 	// A chain of the sweep may take maxOverrun times as long as planned. Without a limit, callers that back off for seconds would
 	// hold up the cycles behind it.
 	maxOverrun = 2
-	// It may also overrun only up to the remaining time of the search divided by overrunShare. The chains of an application that
-	// starts slowly are long, and the tests of its guarantees may be waiting behind them.
+	// leastSweepLimit keeps one slow round from ending a short chain.
+	leastSweepLimit = 20 * time.Second
+	// A chain may overrun only up to the remaining time of the search divided by overrunShare, because the tests of the guarantees may
+	// be waiting behind it.
 	overrunShare = 3
 	// maxSweepRounds bounds a chain of the sweep.
 	maxSweepRounds = 64
