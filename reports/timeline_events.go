@@ -2,6 +2,7 @@ package reports
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -72,7 +73,18 @@ func (p printer) describe(e timeline.Event) string {
 // data returns the request and the answer of an operation in the terms of its workload. JSON has the whole text.
 func (p printer) data(e timeline.Event) string {
 	const longest = 500
-	return p.shorten(printable(e.Data), longest)
+	return p.shorten(printable(failedStep(e)+e.Data), longest)
+}
+
+// failedStep names the step at which an operation with several has ended without success, or returns "". The data begins with the request
+// of the first step and the response of the last, which a reader would take for a pair.
+func failedStep(e timeline.Event) string {
+	var data struct{ Steps []struct{ Request string } }
+	if e.Outcome == history.OK.String() || json.Unmarshal([]byte(e.Data), &data) != nil || len(data.Steps) < 2 {
+		return ""
+	}
+	last := data.Steps[len(data.Steps)-1]
+	return strings.TrimSpace(fmt.Sprintf("at step %d %s", len(data.Steps), last.Request)) + ": "
 }
 
 // answer describes an operation on a key.

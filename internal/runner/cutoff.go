@@ -82,7 +82,8 @@ func (c *cutoff) explain(r metrics.Record) (reason string, isSuspect bool) {
 		lastFault = max(lastFault, w.InjectStarted, w.Healed)
 	}
 	waited := lengthOf(r) - lastFault
-	return fmt.Sprintf("while it waited for the service, %v after its last fault", waited.Round(time.Second)), waited > max(c.longest, cycle.Margin)
+	reason = fmt.Sprintf("while it waited for the service or read its data back, %v after its last fault", waited.Round(time.Second))
+	return reason, waited > max(c.longest, cycle.Margin)
 }
 
 func lengthOf(r metrics.Record) time.Duration {

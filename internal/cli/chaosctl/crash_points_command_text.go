@@ -138,12 +138,16 @@ func (t *sweepText) problems() {
 	if len(all) > shown {
 		t.row("", fmt.Sprintf("and %d more, which --output json lists", len(all)-shown))
 	}
-	ignored := "PATH"
-	if t.report.System != "" {
-		ignored = "TABLE"
+	advice := "put its line into a file for --" + flagKnown + ":"
+	namesTable := func(p crashcommand.Tally) bool { return !p.IsKnown && p.Table != "" }
+	switch {
+	case t.report.System == "":
+		advice = "use --" + flagIgnore + " PATH, or " + advice
+	case slices.ContainsFunc(all, namesTable):
+		advice = "use --" + flagIgnore + " TABLE, or " + advice
 	}
 	if len(entries) > 0 {
-		t.row("To accept", "use --"+flagIgnore+" "+ignored+", or put its line into a file for --"+flagKnown+":")
+		t.row("To accept", advice)
 	}
 	for _, entry := range entries {
 		t.line("", entry)

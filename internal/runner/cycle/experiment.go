@@ -70,7 +70,7 @@ func (r *Runner) RunExperiment(ctx context.Context, number int, e Experiment) Re
 func (r *Runner) CheckSeededLoss(ctx context.Context) metrics.SeededLoss {
 	result := lossControl{r}.run(ctx)
 	if !result.Reported && ctx.Err() != nil {
-		return metrics.SeededLoss{Checkers: []string{}, Reason: "the control for losses was interrupted"}
+		return metrics.SeededLoss{Checkers: []string{}, Reason: "the control for losses was interrupted; if the time ran out, raise --for"}
 	}
 	return result
 }
