@@ -20,9 +20,11 @@ const commandBugExtension = ".json"
 
 // commandBug stands in for a reproducer, which the crash points of a command do not have.
 type commandBug struct {
-	Program   string            `json:"program"` // and its package
-	IsConda   bool              `json:"conda"`   // the package is from conda-forge, and not from PyPI
-	Version   string            `json:"version"`
+	Program string `json:"program"` // and its package
+	IsConda bool   `json:"conda"`   // the package is from conda-forge, and not from PyPI
+	Version string `json:"version"`
+	// System is the description of a migration's database. The script install beside it provides the Program, which is then a path.
+	System    string            `json:"system"`
 	Files     map[string]string `json:"files"` // the content of its folder, by name
 	Arguments []string          `json:"arguments"`
 	Fault     string            `json:"fault"`
@@ -54,6 +56,12 @@ func readCommandBugs(folder string) ([]commandBug, error) {
 
 // install returns the absolute path of the program.
 func (b commandBug) install(folder string) (string, error) {
+	if b.System != "" {
+		if err := runTool(installerBeside(b.System)); err != nil {
+			return "", err
+		}
+		return filepath.Abs(b.Program)
+	}
 	home, err := filepath.Abs(filepath.Join(folder, b.Program+"-"+b.Version))
 	if err != nil {
 		return "", err
@@ -87,8 +95,15 @@ func (b commandBug) sweep(program, out string) (report crashcommand.Report, err 
 	if err != nil {
 		return report, err
 	}
-	args := []string{"crash-points", "--quiet", "--output", "json", "--out", "..", "--fault", b.Fault, "--", program}
-	cmd := exec.Command(chaosctl, append(args, b.Arguments...)...)
+	args := []string{"crash-points", "--quiet", "--output", "json", "--out", "..", "--fault", b.Fault}
+	if b.System != "" {
+		system, err := filepath.Abs(b.System)
+		if err != nil {
+			return report, err
+		}
+		args = append(args, "--system", system, "--fail-fast") // each point runs the migration twice
+	}
+	cmd := exec.Command(chaosctl, slices.Concat(args, []string{"--", program}, b.Arguments)...)
 	cmd.Dir = input
 	var log strings.Builder
 	cmd.Stderr = &log

@@ -56,13 +56,16 @@ func provideSystem(folder string, f reproducer.File) (flags []string, err error)
 		program, err := buildSystem(folder, f.System.Name, version)
 		return []string{"--bin", program}, err
 	}
-	for _, recipes := range []string{"examples/systems", applicationsFolder} {
-		installer := filepath.Join(recipes, f.System.Name, "install")
-		if _, err := os.Stat(installer); err == nil {
-			return nil, runTool(installer)
-		}
+	installer := installerBeside(f.System.Description.Path)
+	isInOwnFolder := filepath.Base(filepath.Dir(installer)) == f.System.Name // libraries share a folder, whose installer takes arguments
+	if _, err := os.Stat(installer); err == nil && isInOwnFolder {
+		return nil, runTool(installer)
 	}
 	return nil, installHost(folder, f.System.Description.Path)
+}
+
+func installerBeside(description string) string {
+	return filepath.Join(filepath.Dir(description), "install")
 }
 
 // replayBugs fails unless each selected reproducer shows its failure again.
