@@ -13,9 +13,9 @@ import (
 
 // DriverRunner is an adapter with drivers: commands that test the service with requests of their own.
 type DriverRunner interface {
-	// Drivers returns them without runs.
+	// Drivers returns the drivers, without any runs.
 	Drivers() []history.Driver
-	// RunDriver runs one against a node. The caller adds the node and the times.
+	// RunDriver runs one driver against a node. The caller adds the node and the times.
 	RunDriver(ctx context.Context, n cluster.NodeConfig, driver string) history.DriverRun
 }
 
@@ -142,7 +142,8 @@ func (s *driverSet) stop() {
 	}
 }
 
-// startEach starts a function for each selected driver, unless the runs before the faults have shown that it can prove nothing.
+// startEach starts a function for each selected driver. It skips a driver that has failed before any fault, because a later failure of it
+// would prove nothing.
 func (s *driverSet) startEach(selects func(history.Driver) bool, do func(driver int)) *sync.WaitGroup {
 	var running sync.WaitGroup
 	s.rec.withHistory(func(h *history.History) {

@@ -33,14 +33,15 @@ type inspector struct {
 	ignoresAssertions bool
 }
 
-// watchAssertions precedes the first start of the nodes. Those of an existing service keep their environment.
+// watchAssertions tells the nodes where to report their assertions. Call it before their first start. It leaves an existing service alone,
+// because chaosctl must not change its environment.
 func (in *inspector) watchAssertions() {
 	if !in.isAttached && !in.ignoresAssertions {
 		in.assertions = assertions.Watch(in.nodes.all())
 	}
 }
 
-// collectAssertions precedes the end of the nodes, so that the teardown breaks none.
+// collectAssertions puts the results of the assertions into the history. Call it before the nodes are killed, which could break some.
 func (in *inspector) collectAssertions(ctx context.Context) {
 	var results []history.NodeAssertions
 	if in.plan.isRetryOnCluster() { // the last attempt leaves no record, and a process reports each result only once

@@ -15,9 +15,9 @@ import (
 
 // Auditor is an adapter with invariants. It remembers what clients have sent to a cluster.
 type Auditor interface {
-	// Invariants returns them without evaluations.
+	// Invariants returns the invariants, without any evaluations.
 	Invariants() []history.Invariant
-	// Evaluate checks one at a node. The caller adds the node and the times.
+	// Evaluate checks one invariant at a node. The caller adds the node and the times.
 	Evaluate(ctx context.Context, n cluster.NodeConfig, invariant string) history.Evaluation
 	// Excuse makes the outcome of the acknowledged operations unknown that began up to a time, because a fault may have undone them.
 	Excuse(until time.Time)

@@ -108,7 +108,7 @@ func (d *loadDriver) mayHaveLostData() (mayHave bool) {
 	return mayHave
 }
 
-// createClients follows the warm-up, which finds the nodes that accept changes.
+// createClients creates the clients. Call it after the warm-up, which finds the nodes that accept changes.
 func (d *loadDriver) createClients(ctx context.Context) {
 	p := d.plan
 	config := clients.Config{

@@ -28,7 +28,7 @@ type logState struct {
 	scanned map[int]int64 // bytes, by node
 	marks   nodelog.Marks
 
-	disturbed       time.Time // of the first fault on the cluster; zero before it
+	disturbed       time.Time // when the first fault on the cluster began; zero before that
 	saysCrossDevice bool      // a line has reported a rename between mounts
 }
 
@@ -51,7 +51,8 @@ func (s *logScanner) skip(nodes []int) {
 
 func (s *logScanner) isTooLong(node int) bool { return s.scanned[node] > maxReusedLog }
 
-// mark measures all logs, except those of an existing service: each would take a remote command.
+// mark notes the present size of each log, from which the time of a later line can be bounded. It skips an existing service, where each log
+// would take a remote command.
 func (s *logScanner) mark() {
 	if s.nodes.wasReady && !s.isAttached {
 		for i, n := range s.nodes.all() {
@@ -60,7 +61,7 @@ func (s *logScanner) mark() {
 	}
 }
 
-// noteFaults ends the time in which the output of the cluster counts as healthy.
+// noteFaults notes the time of the cluster's first fault. The output before it counts as healthy.
 func (s *logScanner) noteFaults() {
 	for _, w := range s.rec.history.FaultWindows {
 		at := s.rec.started.Add(w.InjectStarted)
@@ -71,7 +72,8 @@ func (s *logScanner) noteFaults() {
 	}
 }
 
-// markStarts measures the log of a node at each restart, also by a fault, so that no interval spans two of its runs.
+// markStarts notes the size of a node's log at each of its starts, including restarts by a fault. So each line can be assigned to one run
+// of the node.
 func (s *logScanner) markStarts() {
 	marks := &s.marks // the nodes must not keep this cycle in memory
 	for i, n := range s.nodes.all() {
@@ -156,7 +158,8 @@ func (s *logScanner) explainLine(n lab.Node, offset int64) message.Crash {
 	return message.At(slices.Concat(before, after), len(before))
 }
 
-// explainExits adds their last output since an offset to the processes that ended by themselves, or never became ready.
+// explainExits adds a message to the exit of each process that ended by itself or never became ready. It takes the message from the
+// process's last output after an offset.
 func (s *logScanner) explainExits(node int, n lab.Node, since int64) {
 	h := &s.rec.history
 	for i := range h.Exits {
@@ -187,7 +190,8 @@ func endsFailedStart(h *history.History, e history.Exit) bool {
 	return false
 }
 
-// excerpt returns at least one line, which is empty if the log cannot be read: a message decides no verdict.
+// excerpt returns a part of a log as lines. If the log cannot be read, it returns one empty line and no error, because no verdict depends
+// on it.
 func (s *logScanner) excerpt(n lab.Node, begin, end int64) []string {
 	log, err := nodelog.OpenAt(n, begin)
 	if err != nil {

@@ -16,8 +16,9 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// errLateExit ends a stage that compares nodes, because one of them has exited as a fault allows. A database may notice an error of
-// its disk seconds after the fault. The stage then runs again, but not for ever, because restarts end the permission.
+// errLateExit ends a stage that compares nodes, because one of them has exited and a fault permits that. For example, a database may notice
+// an error of its disk seconds after the fault. The node is restarted, and the stage runs again. That cannot go on for ever, because the
+// restart ends the permission.
 var errLateExit = errors.New("a node has exited")
 
 // clusterState is the part of a nodeSet that outlives a cycle.
@@ -26,7 +27,7 @@ type clusterState struct {
 	harness       *injection.Harness // injects faults, and knows the exits that they cause
 	wasReady      bool               // every node was ready once
 	upSince       time.Time          // zero for an existing service
-	recordedExits map[int]int        // by node: how many are in the history of a cycle
+	recordedExits map[int]int        // by node: the number of its exits that some cycle has recorded already
 }
 
 // nodeSet owns the nodes. It knows which of them run, lead, or must return, and records their exits.
@@ -162,7 +163,7 @@ func (s *nodeSet) down() []int {
 	return down
 }
 
-// mustServe reports whether enough nodes run. It is safe while faults do.
+// mustServe reports whether enough nodes run for the service to serve. It may be called while faults are active.
 func (s *nodeSet) mustServe() (must bool) {
 	s.rec.withHistory(func(h *history.History) { must = h.MustServe(s.down()) })
 	return must
@@ -181,7 +182,7 @@ func (s *nodeSet) writer(ctx context.Context) int {
 	return s.leader(ctx, s.readable()[0])
 }
 
-// leader returns the fallback if every node accepts writes, or no leader is known that serves clients.
+// leader returns the leader. It returns the fallback instead if every node accepts writes, or if no known leader serves clients.
 func (s *nodeSet) leader(ctx context.Context, fallback int) int {
 	leader := s.askLeader(ctx)
 	if leader != cluster.AnyNode && s.plan.roles.Of(leader).Serves {
@@ -224,7 +225,8 @@ func (s *nodeSet) killed() []int {
 	return slices.DeleteFunc(nodes, func(node int) bool { return slices.Contains(lost, node) })
 }
 
-// awaitsRestart reports whether a node is down that may have exited because it lost another role.
+// awaitsRestart reports whether a node is down and waits for chaosctl to restart it. That applies to a role with "restarts", which may exit
+// while a fault takes another role away.
 func (s *nodeSet) awaitsRestart(node int) bool {
 	if !s.plan.roles.Of(node).Restarts || s.isRunning(node) || s.supervisor(node) != nil {
 		return false

@@ -25,7 +25,7 @@ type observer struct {
 	nodes *nodeSet
 	load  *loadDriver
 
-	// followsLeader lets another node stand in for one that leaves its list to the leader.
+	// followsLeader is set if followers may refuse to list their rows. The leader is then read in their place.
 	followsLeader atomic.Bool
 	hasFollowed   atomic.Bool
 }
@@ -53,8 +53,8 @@ func (ob *observer) observeStart(ctx, ready context.Context) {
 	}
 }
 
-// learnFollowers decides after the warm-up whether followers refuse lists by design. A node that does so only during an election must
-// show its own copy later, or the leader's would hide a difference.
+// learnFollowers finds out after the warm-up whether followers always refuse to list their rows. Only then is the leader read in their
+// place. A node that refuses only during an election must later show its own rows, or a difference would stay hidden.
 func (ob *observer) learnFollowers(ctx context.Context, warmUpSpace string) {
 	mayRefuse := ob.hasFollowed.Swap(false) || ob.plan.traits.ReadsSingleKeys // then the start had no key to ask for
 	if nodes := ob.nodes.readable(); mayRefuse && len(nodes) > 1 && ob.load.workload.Read != nil {
@@ -144,7 +144,7 @@ func (ob *observer) readLeader(ctx context.Context, read readFunc, space string,
 	return load.Reading{}, refusal
 }
 
-// readWithinLimits reads a node. An answer beyond a limit ends the campaign: the limit is that of the harness, and no verdict can rest on it.
+// readWithinLimits reads a node. A response that exceeds a limit of chaosctl ends the campaign, because no verdict can rest on it.
 func (ob *observer) readWithinLimits(ctx context.Context, read readFunc, n cluster.NodeConfig, space string) (load.Reading, error) {
 	reading, err := read(ctx, n, space)
 	if unreadable.Is(err) {

@@ -35,7 +35,7 @@ func (p *profileRecorder) observes(subject profile.Subject) bool {
 	return p.plan.observes == subject && p.nodes.exists() && profiler.Obstacle(p.plan.place) == ""
 }
 
-// watchLinks precedes the start of the nodes, which then open their connections.
+// watchLinks begins to record the connections between nodes. Call it before the nodes start, because they open their connections then.
 func (p *profileRecorder) watchLinks(ctx context.Context) {
 	if !p.isActive() && !p.observes(profile.Operations) {
 		return
@@ -47,8 +47,10 @@ func (p *profileRecorder) watchLinks(ctx context.Context) {
 	p.profiler.WatchLinks()
 }
 
-// watchNodes follows the warm-up, because no fault can reach the steps that only a new node takes. Short cycles observe the leader. Those
-// with a long load observe a follower, which slows the clients down less.
+// watchNodes begins to record the calls and functions of the nodes. Call it after the warm-up, because no fault can reach the calls that
+// only a new node makes.
+//
+// A short cycle observes the leader. A cycle with a long load observes a follower, which slows the clients down less.
 func (p *profileRecorder) watchNodes(ctx context.Context) {
 	if p.observes(profile.Functions) && !profiler.SeesOnlyRequests(p.plan.place) {
 		p.functions.begin(ctx)
@@ -84,7 +86,8 @@ func (p *profileRecorder) causedIn(period profiler.Period) []profile.CausedReque
 
 func (p *profileRecorder) isSecret(name string) bool { return p.plan.redactor.Text(name) != name }
 
-// limitCatchUp ends the profile soon after a restart, unless stop is called first. Later steps belong to the load again.
+// limitCatchUp ends the profile soon after a restart, unless stop is called first. Later calls would belong to the load, and not to the
+// node's catching up.
 func (p *profileRecorder) limitCatchUp() (stop func() bool) {
 	const catchUpTime = 1500 * time.Millisecond
 	if !p.isActive() {
@@ -94,7 +97,8 @@ func (p *profileRecorder) limitCatchUp() (stop func() bool) {
 	return time.AfterFunc(catchUpTime, p.profiler.Detach).Stop
 }
 
-// finish runs on every way out, and before all nodes must agree, which the profile may slow down.
+// finish stops the profile, and gives it to the recorder. It must run however the cycle ends, and before the wait for agreement, which the
+// profile could slow down.
 func (p *profileRecorder) finish() {
 	if p.plan.observes == profile.Nothing || p.rec.profile != nil {
 		return

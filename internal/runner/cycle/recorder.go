@@ -34,8 +34,8 @@ type recorder struct {
 	reached *behaviour.Collector
 	profile *profile.Profile // nil unless the cycle has recorded one
 
-	controlTime    time.Duration // that a control for its refusals has taken
-	starvedRepeats int           // of the cycle, before this run
+	controlTime    time.Duration // the time that the control for its refusals has taken
+	starvedRepeats int           // the earlier runs of the cycle that a busy host has spoiled
 	excusedUntil   atomic.Int64  // a time.Duration: see updateExcused
 	removed        removedData
 
@@ -94,7 +94,8 @@ func (r *recorder) addWindow(w history.FaultWindow) {
 	r.updateExcused()
 }
 
-// updateExcused derives up to when the faults so far permit the loss of operations. Only invariants need that during the cycle.
+// updateExcused computes the time up to which the faults so far may have undone operations without breaking a guarantee. Only invariants
+// need that during the cycle.
 func (r *recorder) updateExcused() {
 	r.withHistory(func(h *history.History) {
 		if len(h.Invariants) == 0 {
@@ -209,7 +210,8 @@ func (r *recorder) extendTeardown(err error) {
 	}
 }
 
-// interruptible returns a context that interrupt ends, and so does an unreadable response. Its checks of responses enter the history.
+// interruptible returns a context that ends at a call of interrupt, or at a response that cannot be read. The checks of responses that run
+// under it are recorded in the history.
 func (r *recorder) interruptible(ctx context.Context) (_ context.Context, release func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	r.interrupt = cancel
@@ -227,7 +229,8 @@ type unreadableStop struct{ *event.StopReason }
 
 func (s unreadableStop) Unwrap() error { return s.StopReason }
 
-// recordInterruption records that the stages ended early, if they did. The end of the campaign needs no reason to stop.
+// recordInterruption records that the stages ended early, if they did. It takes over their reason to stop, unless the whole campaign is
+// ending anyway.
 func (r *recorder) recordInterruption(campaign, stages context.Context) {
 	if stages.Err() == nil {
 		return

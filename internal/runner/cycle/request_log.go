@@ -24,7 +24,8 @@ type requestLog struct {
 	isAwaited map[int]bool // by the position in logged
 }
 
-// prepare gives a new cluster a proxy, also if no fault needs one. Without it, a failure is only named less exactly.
+// prepare gives a new cluster a proxy that logs its requests, even if no fault needs one. It ignores errors: without the log, a failure is
+// only named less exactly.
 func (l *requestLog) prepare(ctx context.Context) {
 	p := l.plan
 	if !p.logsRequests || !p.roles.AreDifferent() || profiler.Obstacle(p.place) != "" {
@@ -49,7 +50,7 @@ func (l *requestLog) begin(ctx context.Context) {
 	}
 }
 
-// end precedes the stop of the nodes, which would cut their requests short.
+// end takes the log from the proxy. Call it before the nodes stop, which would cut their requests short.
 func (l *requestLog) end(ctx context.Context) {
 	if l.proxy != nil {
 		l.logged = l.proxy.EndLog()
@@ -57,7 +58,8 @@ func (l *requestLog) end(ctx context.Context) {
 	}
 }
 
-// findAwaited asks the kernel of each caller, because the proxy does not see a caller close a silent connection.
+// findAwaited finds the old requests for whose response the caller still waits. It asks the kernel which connections are open, because the
+// proxy cannot see a caller close a silent connection.
 func (l *requestLog) findAwaited(ctx context.Context) {
 	silencer := silence.Of(l.plan.lab.Network())
 	if silencer == nil {

@@ -91,7 +91,8 @@ func (r *restarter) restart(ctx context.Context, node int) error {
 	return nil
 }
 
-// readFirst reads a node that is cut off. One that still loads its data gets the recovery limit, unless that has been in vain before.
+// readFirst reads a restarted node while it is cut off from the others. The node may still be loading its data, so it gets the recovery
+// limit. If one such wait has failed, the service needs its peers to be read, and later cycles do not wait.
 func (r *restarter) readFirst(ctx context.Context, node int) {
 	deadline := r.rec.elapsed() + r.plan.settings.recoveryLimit()
 	isDamaged := slices.Contains(r.rec.history.CorruptedNodes(), node)

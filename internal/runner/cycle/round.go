@@ -68,7 +68,8 @@ type round struct {
 	overdue chan struct{} // closed when injections must end
 }
 
-// run returns once the faults are healed and the clients have stopped. Those of a chain run on.
+// run runs the round. It returns once the faults are healed and the clients have stopped. In a chain, the clients go on into the next
+// round.
 func (r *round) run(ctx context.Context) error {
 	if r.solo != "" {
 		return r.runSolo(ctx, r.solo)
@@ -142,7 +143,9 @@ func (r *round) runFaults(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// limitWaits ends the waits of a timed round's faults, unless stop is called first. The time of a burst does not count.
+// limitWaits sets two deadlines for the faults of a timed round, unless stop is called first. After the first one, no fault waits for its
+// event or its node any longer. After the second one, running injections are canceled. The clock starts once the round's burst has been
+// sent.
 func (r *round) limitWaits(ctx context.Context) (stop func()) {
 	patience := r.length*time.Duration(r.plan.attempt) + 2*r.plan.settings.recoveryLimit()
 	limit := injectTimeout
@@ -202,7 +205,8 @@ func (r *round) awaitStart(ctx context.Context, f *scheduledFault, armed func())
 	return context.Cause(ctx)
 }
 
-// awaitTrigger draws the moment of a fault without a start, which follows an earlier one, and waits for it.
+// awaitTrigger waits for the moment of a fault whose schedule names none. It draws that moment, so that it follows the one of the previous
+// fault.
 func (r *round) awaitTrigger(ctx context.Context, f *scheduledFault, at *trigger) error {
 	if r.isTimed {
 		return nil

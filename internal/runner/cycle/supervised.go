@@ -12,7 +12,8 @@ import (
 	"chaosctl/internal/runner/leases"
 )
 
-// awaitSupervisors gives the nodes that their policy is restarting the time of any restart. It records those that miss it.
+// awaitSupervisors waits for the nodes that a restart policy is bringing back, as long as for any other restart. It records those that are
+// not ready in time.
 func (r *restarter) awaitSupervisors(ctx context.Context) error {
 	ready, cancel := r.plan.settings.RestartContext(ctx)
 	defer cancel()
@@ -36,7 +37,8 @@ func (r *restarter) awaitSupervisors(ctx context.Context) error {
 // stableAfter is the time after a crash from which a supervised node counts as stable. It includes the longest usual backoff.
 const stableAfter = 3 * time.Second
 
-// awaitStable lets the nodes that have just crashed show whether they are in a crash loop. A cycle may be shorter than that takes.
+// awaitStable watches each supervised node that has just crashed, until it is stable or clearly in a crash loop. Without this wait, a short
+// cycle could end before the loop shows.
 func (r *restarter) awaitStable(ctx context.Context) {
 	for i, n := range r.nodes.all() {
 		if r.nodes.supervisor(i) == nil {
@@ -82,8 +84,8 @@ func (r *restarter) crashes(node int) (count int) {
 	return count
 }
 
-// awaitLastStarts is awaitStable for the nodes that the cycle restarts itself. A worker without a port is ready at once, so the cycle
-// could end between two of its exits. It returns errLateExit after another one.
+// awaitLastStarts is like awaitStable, but for the nodes that the cycle restarts itself. A worker without a port counts as ready at once,
+// so the cycle could otherwise end between two of its exits. It returns errLateExit if such a node has exited again.
 func (r *restarter) awaitLastStarts(ctx context.Context) error {
 	for _, restart := range r.rec.history.Restarts {
 		if restart.Patient && r.crashes(restart.Node) > 0 {
@@ -98,7 +100,7 @@ func (r *restarter) awaitLastStarts(ctx context.Context) error {
 	return nil
 }
 
-// awaitTarget delays a fault while its only possible nodes are between two runs.
+// awaitTarget delays a fault that needs a running process, while a restart policy is restarting one of the nodes that the fault must hit.
 func (in *injector) awaitTarget(ctx context.Context, f *scheduledFault, aim fault.Aim) {
 	needsProcess := slices.Contains(f.Spec.Needs.Lab, lab.Signals) || leases.ChangesProcess(&f.Fault)
 	if aim.Count < len(aim.Among) || !needsProcess {

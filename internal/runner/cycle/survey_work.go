@@ -27,13 +27,13 @@ func (p *workPace) estimate(changes int, took time.Duration) time.Duration {
 	return max(took-p.fixed, took/profile.WorkMargin) / time.Duration(changes)
 }
 
-// addAlone takes the wait after the runs of one operation.
+// addAlone updates the estimate with the wait after the runs of one operation.
 func (p *workPace) addAlone(runs int, lag time.Duration) {
 	p.fixed = max(p.fixed, lag)
 	p.perChange = p.estimate(runs, p.fixed)
 }
 
-// addBacklog takes the wait for the changes since the last one.
+// addBacklog updates the estimate with the wait for all changes since the previous wait.
 func (p *workPace) addBacklog(lag time.Duration) {
 	if lag > 0 || p.fixed > 0 { // otherwise no work outlasts its response
 		p.perChange = p.estimate(p.unawaited, p.sending+lag)
@@ -53,7 +53,8 @@ func (s *surveyor) sendTogether(ctx context.Context, clients int) (longest time.
 	return longest, isServed
 }
 
-// workersCanTake waits for the workers only if the estimate so far leaves no room, because each wait may cost the interval of a poll.
+// workersCanTake reports whether the workers can do some more changes soon enough. It waits for their backlog only if the estimate leaves
+// no room, because each wait may cost the interval of a poll.
 func (s *surveyor) workersCanTake(ctx context.Context, changes int) bool {
 	if !s.pace.hasRoomFor(changes) {
 		s.measureWork(ctx)
@@ -61,7 +62,8 @@ func (s *surveyor) workersCanTake(ctx context.Context, changes int) bool {
 	return s.pace.hasRoomFor(changes)
 }
 
-// measureWork also gives the rest of the survey the time for its own backlog.
+// measureWork waits for the workers' backlog, and updates the estimate. Later waits of the survey get time for their backlog by that
+// estimate.
 func (s *surveyor) measureWork(ctx context.Context) {
 	backlog := s.work.audit.backlog
 	backlog.perChange = profile.WorkMargin * s.pace.perChange

@@ -23,13 +23,13 @@ func (c *cycle) undoFaults(ctx context.Context) {
 	c.tearDown(ctx, c.cleanup)
 }
 
-// stopCluster follows undoFaults. It stops the nodes and collects the evidence that they leave.
+// stopCluster stops the nodes, and collects the evidence that they leave. Call it after undoFaults.
 func (c *cycle) stopCluster(ctx context.Context) {
 	c.stopNodes(ctx)
 	c.tearDown(ctx, &c.deployment.cleanup)
 }
 
-// stopNodes is the part of stopCluster before the disks go.
+// stopNodes is the first part of stopCluster. It leaves the disks of the nodes in place.
 func (c *cycle) stopNodes(ctx context.Context) {
 	var steps cleanupStack
 	if c.nodes.exists() {
@@ -38,8 +38,9 @@ func (c *cycle) stopNodes(ctx context.Context) {
 	c.tearDown(ctx, &steps)
 }
 
-// stopAndJudge is stopCluster for a cycle that gets a result. If that is a failure, it keeps the evidence that only a failure needs.
-// The folder for the data may be empty. The function explainRefusals runs once the lab is free.
+// stopAndJudge stops the cluster like stopCluster, and returns the result of the cycle. For a failure, it also keeps the unusual output,
+// the requests, and the nodes' data. The data goes to dataDir, unless that is "". explainRefusals starts another cluster, so it is called
+// only once this one is gone.
 func (c *cycle) stopAndJudge(ctx context.Context, dataDir string, explainRefusals func(context.Context, *cycle)) Result {
 	c.requests.end(ctx)
 	c.stopNodes(ctx)

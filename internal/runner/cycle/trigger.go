@@ -13,9 +13,11 @@ type trigger struct {
 	delay time.Duration
 }
 
-// drawTrigger draws a moment between a tenth and six tenths of the load, so that there are writes before and after the fault. A
-// fault that is active together with an earlier one begins in the first half of the load that then remains. Without automatic
-// failover, no write may be acknowledged after a kill, so every client must have sent one before, and one of them another.
+// drawTrigger draws a moment between a tenth and six tenths of the load, so that there are writes before and after the fault. A fault that
+// is active together with an earlier one begins in the first half of the load that then remains.
+//
+// A service without automatic failover may acknowledge no write after a kill. Its moment therefore comes after more writes than there are
+// clients, so that at least one has had its response.
 func drawTrigger(p *plan, f *scheduledFault, changes int, earlier trigger) trigger {
 	r := p.stream(f.purpose(forMoment))
 	first := max(1, changes/10)

@@ -41,7 +41,7 @@ func (r *windowRecorder) of(active fault.Injection, f *scheduledFault) history.F
 	return w
 }
 
-// add is safe for faults that are active at the same time.
+// add records a window. It is safe for faults that are active at the same time.
 func (r *windowRecorder) add(w history.FaultWindow) {
 	injection.MarkSparedData(r.nodes.harness, &w, r.nodes.upSince)
 	for _, node := range w.Nodes {
@@ -86,7 +86,8 @@ func (r *windowRecorder) addMissed(ctx context.Context, f *scheduledFault, err e
 	return fmt.Errorf("inject %v: %w", f, err)
 }
 
-// nameKills corrects the reasons of faults that found a node ended. They cannot know that another fault has done that.
+// nameKills improves the reason of each fault that had no effect because its node was down. It names the other fault that had killed the
+// node, which the first fault cannot know.
 func (r *windowRecorder) nameKills(h *history.History) {
 	if r.nodes.hasUnexplainedExit() {
 		return
