@@ -76,8 +76,8 @@ func (p printer) data(e timeline.Event) string {
 	return p.shorten(printable(failedStep(e)+e.Data), longest)
 }
 
-// failedStep names the step at which an operation with several has ended without success, or returns "". The data begins with the request
-// of the first step and the response of the last, which a reader would take for a pair.
+// failedStep names the step at which an operation has failed. It returns "" if the operation has only one step, or has succeeded.
+// Without it, a reader would see the first step's request beside the last step's response, and blame the wrong request.
 func failedStep(e timeline.Event) string {
 	var data struct{ Steps []struct{ Request string } }
 	if e.Outcome == history.OK.String() || json.Unmarshal([]byte(e.Data), &data) != nil || len(data.Steps) < 2 {

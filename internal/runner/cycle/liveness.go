@@ -194,10 +194,10 @@ func (l *livenessChecker) await(ctx context.Context) {
 	}
 }
 
-// standBack keeps the requests of the checks away from a fault that aims at one operation, and would otherwise hit them. It waits for
-// the running check and its changes. No periodic check begins until resume is called, but at most for the time of shortWait, because a
-// long fault must still be checked.
-func (l *livenessChecker) standBack(ctx context.Context) (resume func()) {
+// postponeChecks keeps a fault that aims at one operation from hitting the requests of a liveness check instead. It waits for the
+// running check and its changes. Periodic checks then pause until resume is called. The pause ends after shortWait in any case, because
+// the service must still be checked during a long fault.
+func (l *livenessChecker) postponeChecks(ctx context.Context) (resume func()) {
 	if l.monitor == nil {
 		return func() {}
 	}

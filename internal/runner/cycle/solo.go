@@ -30,7 +30,7 @@ func (r *round) runSolo(ctx context.Context, operation string) error {
 	if !r.bursts.Rest(limited) { // the first client may still be busy
 		return r.runFaults(ctx)
 	}
-	defer r.injector.liveness.standBack(ctx)()
+	defer r.injector.liveness.postponeChecks(ctx)()
 	active, end := context.WithCancel(ctx)
 	var client sync.WaitGroup
 	client.Go(func() {

@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// maxEntries leaves room for the requests of the load after the migrations of a large application, which use thousands of names.
+	// maxEntries must leave room for the load after the migrations, which add several names for each table.
 	maxEntries       = 4096
 	maxValuePrefixes = 256
 	otherNames       = "*" // counts the names that a full catalog lacks

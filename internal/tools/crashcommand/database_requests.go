@@ -150,8 +150,8 @@ func listRequestPoints(transactions []transaction, suspects []Address) (points [
 			points = append(points, p)
 		}
 	}
-	// A large migration has more distinct commits than a sweep has time for. So they begin with the first and the last, and then halve the
-	// gaps, which samples the whole migration.
+	// A large migration has more distinct commits than a sweep has time for. So the order covers all its parts early: of nine commits, it
+	// begins with 1, 9, 5, 3 and 7.
 	slices.SortStableFunc(points, func(a, b requestPoint) int {
 		spreadA := crashplan.TurnOf(a.Commit-1, len(transactions))
 		spreadB := crashplan.TurnOf(b.Commit-1, len(transactions))
