@@ -33,6 +33,10 @@ const (
 
 func (m measure) isOfRows() bool { return m == rowsAdded || m == rowsRemoved }
 
+func (m measure) isOfOlderRows() bool {
+	return m == columnChanged || m == amountRaised || m == amountLowered
+}
+
 func (m measure) isAmount() bool { return m == amountRaised || m == amountLowered || m == amountAdded }
 
 // quantity is a measure at a place.

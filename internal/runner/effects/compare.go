@@ -24,9 +24,10 @@ type comparison struct {
 func (c comparison) effect(found changes) history.Effect {
 	e := history.Effect{Operation: c.subject.ID, Index: c.subject.Index, IsAcknowledged: c.subject.isAcknowledged()}
 	b := c.Baselines[c.subject.ID]
+	upserted := c.upsertedTables(b, found)
 	for _, q := range sortedQuantities(b.Terms) {
 		own, isKnown := c.withoutOthers(q, found[q])
-		if !isKnown || c.isLeftOut(c.subject.ID, q.place()) {
+		if !isKnown || c.isLeftOut(c.subject.ID, q.place()) || slices.Contains(upserted, q.Table) {
 			continue
 		}
 		part := history.Part{Place: q.place(), State: c.state(b, q, own)}
@@ -43,6 +44,41 @@ func (c comparison) effect(found changes) history.Effect {
 		}
 	}
 	return e
+}
+
+// upsertedTables returns the tables in which the subject has inserted a row in place of an update. Their changes prove nothing.
+//
+// Suppose that an order raises the counter of its product, and that each product had one while the baseline was learned. On another
+// cluster, the first order of a product inserts that counter. No older row is raised then, but the order is complete.
+func (c comparison) upsertedTables(b *baseline, found changes) (tables []sqlstate.Object) {
+	for q := range b.Terms {
+		if !q.Measure.isOfOlderRows() {
+			continue
+		}
+		rows := quantity{Table: q.Table, Measure: rowsAdded}
+		if c.surplus(b, q, found) < 0 && c.surplus(b, rows, found) > 0 {
+			tables = append(tables, q.Table)
+		}
+	}
+	return tables
+}
+
+// surplus returns by how much a change exceeds that of the steps which the subject has begun. It returns 0 if that is unknown.
+func (c comparison) surplus(b *baseline, q quantity, found changes) float64 {
+	own, isOwnKnown := c.withoutOthers(q, found[q])
+	expected, isExpectedKnown := b.expected(q, c.subject, c.begunSteps(b))
+	if !isOwnKnown || !isExpectedKnown || isNear(own, expected) {
+		return 0
+	}
+	return own - expected
+}
+
+// begunSteps returns the number of steps of the baseline that the subject has begun.
+func (c comparison) begunSteps(b *baseline) int {
+	if c.subject.isAcknowledged() {
+		return b.Steps
+	}
+	return c.subject.steps
 }
 
 // isSecondRowChanged reports whether an update has hit twice as many older rows, as a repeated "take the next free seat" does. In a
@@ -120,10 +156,9 @@ func addsUp(q quantity, subject, other *baseline) bool {
 
 // state returns "" if a quantity says nothing about the attempt.
 func (c comparison) state(b *baseline, q quantity, found float64) history.PartState {
-	steps := c.subject.steps
+	steps := c.begunSteps(b)
 	start := steps - 1
 	if c.subject.isAcknowledged() {
-		steps = b.Steps
 		start = 0
 	}
 	before, isStartKnown := b.expected(q, c.subject, start)

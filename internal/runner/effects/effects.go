@@ -59,6 +59,9 @@ type Cluster struct {
 	// IsSpent means that the cluster should get no further fault: its workers have stopped, or a retry has broken an invariant.
 	IsSpent bool
 
+	// isWarm is set once each operation has run on the cluster. A first run may create rows that all later ones only use, such as an
+	// account for fees. So it neither belongs to a baseline, nor is compared with one.
+	isWarm bool
 	// disturbed is the end of the last fault that the observer did not follow. The workers may still be repairing its damage.
 	disturbed time.Time
 	// owed has the tables in which the workers may still repair an earlier difference.

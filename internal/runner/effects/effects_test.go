@@ -88,6 +88,27 @@ func loggedSignUp(isLogged func(number int) bool) script {
 	}
 }
 
+// countedOrder raises the counter of its product, which begins at the first order of that product. The fault meets an order of a product
+// that nobody has ordered yet, and does no harm to it.
+func countedOrder(status int) script {
+	return func(s *shop, r request) int {
+		s.put("orders", r.key, 0)
+		if r.isHit {
+			s.put("accounts", "rare product", 1)
+			return status
+		}
+		s.put("accounts", "usual product", s.tables["accounts"]["usual product"]+1)
+		return 200
+	}
+}
+
+// openAccount also opens the account for fees, unless that exists.
+func openAccount(s *shop, r request) int {
+	s.put("accounts", "fees", 0)
+	s.put("accounts", r.key, 0)
+	return 200
+}
+
 func TestEffectOfAFault(t *testing.T) {
 	always := func(int) bool { return true }
 	for name, c := range map[string]struct {
@@ -104,6 +125,9 @@ func TestEffectOfAFault(t *testing.T) {
 		"an error with it":        {script: deposit(1, 503)},
 		"a second row is taken":   {script: takeSeat, want: "done twice: seats.amount"},
 		"that column is excepted": {script: deposit(2, 200), except: []string{"public.accounts.amount"}},
+		"a counter is inserted":   {script: countedOrder(200)},
+		"inserted, and an error":  {script: countedOrder(503)},
+		"a first run does more":   {script: openAccount},
 		"a job is lost":           {script: order(time.Hour), want: "acknowledged, but incomplete: payments"},
 		"a second step fails":     {script: checkOut},
 		"a job is late":           {script: order(8 * time.Second)},
@@ -114,7 +138,7 @@ func TestEffectOfAFault(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				result := observe(t, newShop(c.script), c.except)
+				result := observe(t, func() *shop { return newShop(c.script) }, c.except)
 				if got := describe(result); got != c.want || result.Compared != 1 {
 					t.Errorf("got %q after %d comparisons, want %q", got, result.Compared, c.want)
 				}
@@ -128,27 +152,31 @@ func TestEffectOfAFault(t *testing.T) {
 
 func TestHeartbeatIsLeftOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newShop(signUp(true))
-		for beat := range 1000 {
-			s.later(time.Duration(beat)*300*time.Millisecond, func() { s.put("log", "heart", beat) })
+		start := func() *shop {
+			s := newShop(signUp(true))
+			for beat := range 1000 {
+				s.later(time.Duration(beat)*300*time.Millisecond, func() { s.put("log", "heart", beat) })
+			}
+			return s
 		}
-		result := observe(t, s, nil)
+		result := observe(t, start, nil)
 		if describe(result) != "half done: addresses, retry failed" || leftOut(result) != "log" {
 			t.Errorf("got %+v", result)
 		}
 	})
 }
 
-// observe learns on one observer and compares on another, as the clusters of a search do.
-func observe(t *testing.T, s *shop, except []string) *history.Database {
+// observe learns on one shop and compares on a new one, as the clusters of a search do.
+func observe(t *testing.T, start func() *shop, except []string) *history.Database {
 	t.Helper()
 	config := effects.Config{Operations: []string{"op"}, Patience: 10 * time.Second, Except: except, IsOver: func() bool { return false }}
-	first := &effects.Observer{Service: s, Config: config, Knowledge: &effects.Knowledge{}, Cluster: &effects.Cluster{}}
+	first := &effects.Observer{Service: start(), Config: config, Knowledge: &effects.Knowledge{}, Cluster: &effects.Cluster{}}
 	first.Learn(t.Context())
 	text, err := json.Marshal(first.Knowledge)
 	if err != nil {
 		t.Fatal(err)
 	}
+	s := start()
 	second := &effects.Observer{Service: s, Config: config, Knowledge: &effects.Knowledge{}, Cluster: &effects.Cluster{}}
 	if err := json.Unmarshal(text, second.Knowledge); err != nil {
 		t.Fatal(err)

@@ -144,6 +144,7 @@ func (o *Observer) sendAll(ctx context.Context) {
 	for _, name := range o.Operations {
 		o.Send(ctx, name)
 	}
+	o.isWarm = true
 }
 
 // learnOperation leaves an operation without a baseline if the service keeps declining it.

@@ -32,6 +32,9 @@ func (o *Observer) Begin(ctx context.Context, operation string) *Round {
 		o.giveUp()
 		return nil
 	}
+	if !o.isWarm {
+		o.sendAll(ctx)
+	}
 	before, err := o.awaitEarlierWork(ctx)
 	if err != nil {
 		o.giveUp()
