@@ -189,7 +189,16 @@ func (r result) searched() (tested, missed []string) {
 	if targets := r.Search.Targets; targets != nil {
 		missed = slices.Concat(targets.Gaps, []string{targets.DescribeLongFaults()}, missed)
 	}
-	return []string{inOneLine(listOf(fmt.Sprintf("%d faults of %d kinds: ", total, len(had)), had)), r.Search.Targets.String(), r.Decision}, missed
+	heading := fmt.Sprintf("%s of %s: ", countOf(total, "fault"), countOf(len(had), "kind"))
+	return []string{inOneLine(listOf(heading, had)), r.Search.Targets.String(), r.Decision}, missed
+}
+
+// countOf returns a number with its noun, such as "1 fault" or "2 faults".
+func countOf(n int, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
 }
 
 func (r result) limits() (all []string) {
