@@ -99,6 +99,17 @@ func TestVerdictsOnADatabase(t *testing.T) {
 			onPostgres + "--fault kill --fail-fast" + sh(psql+"-c 'TABLE t' || "+psql+"-c 'CREATE TABLE t (n money)' -c 'REVOKE TEMP ON DATABASE postgres FROM PUBLIC'"),
 			fail, "database postgres has another definition",
 		},
+		{
+			"a skipped setting of the first role",
+			onPostgres + "--fault kill --fail-fast" + sh(psql+"-c 'TABLE t' || "+psql+"-c 'CREATE TABLE t ()' -c 'ALTER ROLE CURRENT_USER SET work_mem = 999'"),
+			fail, "role postgres has another definition",
+		},
+		{
+			"a skipped setting of a role in one database",
+			onPostgres + "--fault kill --fail-fast" +
+				sh(psql+"-c 'TABLE t' || "+psql+"-c 'CREATE TABLE t ()' -c 'ALTER ROLE postgres IN DATABASE postgres SET work_mem = 999'"),
+			fail, "configuration of postgres is missing",
+		},
 		{"no change", onPostgres + "-- " + psql + "-c 'DELETE FROM letters'", inconclusive, "changes nothing in the database"},
 		{"no commit", onPostgres + "-- true", inconclusive, "has not connected to the cluster"},
 		{"fault for files", onPostgres + "--fault power_cut -- true", usage, "kill, lost_connection, server_error"},

@@ -118,7 +118,10 @@ const postgresSchema = postgresRelations + `SELECT current_database(), * FROM (
 	UNION ALL SELECT 'extension', '', extname::text, extversion FROM pg_extension
 	UNION ALL SELECT 'role', '', rolname::text, concat_ws(' ', rolsuper, rolcanlogin, rolcreatedb, rolconfig,
 		(SELECT array_agg(roleid::regrole::text ORDER BY roleid::regrole::text) FROM pg_auth_members WHERE member = o.oid))
-		FROM pg_roles o WHERE oid >= 16384 AND current_database() = 'postgres'
+		FROM pg_roles o WHERE rolname NOT LIKE 'pg\_%' AND current_database() = 'postgres'
+	UNION ALL SELECT 'configuration', '', 'of ' || CASE setrole WHEN 0 THEN 'all roles' ELSE setrole::regrole::text END, setconfig::text
+		FROM pg_db_role_setting LEFT JOIN pg_database d ON d.oid = setdatabase
+		WHERE (setrole <> 0 AND d.datname = current_database()) OR (setrole = 0 AND setdatabase = 0 AND current_database() = 'postgres')
 	UNION ALL SELECT 'prepared transaction', '', gid, '' FROM pg_prepared_xacts WHERE database = current_database()
 	) objects`
 

@@ -133,7 +133,7 @@ func (d *databaseSweep) try(ctx context.Context, p Point) (_ Point, isReached bo
 // confirm makes further undisturbed runs if a point has a new difference. That may only be a time in minutes, or one of two random values.
 func (d *databaseSweep) confirm(ctx context.Context, p *Point, judge func() Point, runsTwice bool) error {
 	isNew := func(problem Problem) bool {
-		return problem.Table != "" && !slices.Contains(d.confirmed, problem.Signature)
+		return problem.isDifference() && !slices.Contains(d.confirmed, problem.Signature)
 	}
 	began := time.Now()
 	for runs := 0; slices.ContainsFunc(p.Problems, isNew); runs++ {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"chaosctl/internal/input/message"
 	"chaosctl/internal/sys/sqlstate"
@@ -117,22 +118,30 @@ func rerunProblem(next *databaseRun) Problem {
 	return problem
 }
 
+// isDifference reports whether a problem comes from the comparison of the database.
+func (p Problem) isDifference() bool {
+	kind, _, _ := strings.Cut(string(p.Signature), ": ")
+	return kind == wrongSchema || kind == wrongData
+}
+
 // problemsOf returns one for each table, from its first difference.
 func problemsOf(differences []sqlstate.Difference, hasSucceeded bool) (problems []Problem) {
 	opening := "after the next run, "
 	if hasSucceeded {
 		opening = "the command reported success, but "
 	}
+	var names []string
 	for _, d := range differences {
 		name := cmp.Or(d.Table, d.Object.String())
-		if slices.ContainsFunc(problems, func(p Problem) bool { return p.Table == name }) {
+		if slices.Contains(names, name) {
 			continue
 		}
+		names = append(names, name)
 		kind := wrongSchema
 		if d.IsOfData {
 			kind = wrongData
 		}
-		problems = append(problems, Problem{Signature: metrics.Signature(kind + ": " + message.OneLine(name)), Table: name, Reason: opening + d.String()})
+		problems = append(problems, Problem{Signature: metrics.Signature(kind + ": " + message.OneLine(name)), Table: d.Table, Reason: opening + d.String()})
 	}
 	return problems
 }
