@@ -76,11 +76,39 @@ const (
 
 // Last returns why a process ended or hangs, from the end of its output. It is empty if the output does not say.
 func Last(lines []string) Crash {
-	crash := lastEntry(lines, true)
+	crash := lastEntry(withoutFooters(lines), true)
+	if crash.Message == "" {
+		crash = lastEntry(lines, true)
+	}
 	if released := lastEntry(lines, false); released.Message != crash.Message {
 		crash.Former = released.Message
 	}
 	return crash
+}
+
+// footer matches lines that mention an error, but are the same for every error: links to a manual, and the reports of programs such as
+// make and npm that their command has failed.
+var footer = pattern(`^(?i:for more (?:information|details)|see|visit)\b.* https?://|` +
+	`^g?make(?:\[\d+\])?: \*\*\* .*Error \d+$|^npm (?:error|ERR!)|^error Command failed with exit code|ELIFECYCLE|^error: script ".*" exited with`)
+
+// withoutFooters also removes the footer of SQLAlchemy, and the statement that it quotes before that, whose lines may look like errors.
+func withoutFooters(lines []string) (kept []string) {
+	statement := -1 // the position in kept at which the last one began
+	for _, line := range lines {
+		switch {
+		case strings.HasPrefix(line, "[SQL: "):
+			statement = len(kept)
+			kept = append(kept, line)
+		case strings.HasPrefix(line, "(Background on this error at: "):
+			if statement >= 0 {
+				kept = kept[:statement]
+			}
+			statement = -1
+		case !footer().MatchString(line):
+			kept = append(kept, line)
+		}
+	}
+	return kept
 }
 
 func lastEntry(lines []string, skipsFrames bool) Crash {

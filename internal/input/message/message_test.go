@@ -102,6 +102,26 @@ func TestFrameIsNotThatOfALibrary(t *testing.T) {
 	}
 }
 
+func TestFooterOfAnErrorIsNotItsMessage(t *testing.T) {
+	const exists = `ProgrammingError: relation "plans" already exists`
+	for _, footer := range []string{
+		"[SQL: \nCREATE TABLE plans (\nid SERIAL NOT NULL\n)\n\n]\n(Background on this error at: https://sqlalche.me/e/21/f405)",
+		"DETAIL: one row\n(Background on this error at: https://sqlalche.me/e/21/f405)",
+		"make[1]: *** [Makefile:2: migrate] Error 1\nmake: *** [Makefile:9: all] Error 2",
+		"npm error Lifecycle script `migrate` failed with error:\nnpm error code 1\nnpm error command failed",
+		"error Command failed with exit code 1.\ninfo Visit https://yarnpkg.com/en/docs/cli/run for documentation about this command.",
+		"For more information about this error, see https://example.org/errors",
+	} {
+		got := message.Last(strings.Split(exists+"\n"+footer, "\n"))
+		if got.Message != exists || got.Former == "" {
+			t.Errorf("got %+v before\n%s", got, footer)
+		}
+	}
+	if got := message.Last([]string{`npm error Missing script: "migrate"`}); !strings.Contains(got.Message, "Missing script") {
+		t.Errorf("got %+v, although the output has no other error", got)
+	}
+}
+
 func TestStackOfAnErrorIsNotItsMessage(t *testing.T) {
 	log := "cannot open: bad checksum\nexample.org/db/wal.(*Log).Open\n\twal/log.go:8\n" +
 		"main.main\n\tmain.go:2\nruntime.main\n\truntime/proc.go:258\nruntime.goexit\n\truntime/asm_amd64.s:1771"
