@@ -91,7 +91,8 @@ func suspect(m *model.Model, s *Symptom, faults []history.FaultWindow) []history
 }
 
 // sparesTrustedDisk reports whether a power cut has hit only trusted data, and nothing shows that it took any. The evidence would be
-// a lost operation that had its response before the cut. The application may have acknowledged a later one without a commit.
+// a lost operation that had its response well before the cut. The application may have acknowledged a later one without a commit, or
+// before it. Such a commit still gets as much time as the whole operation took.
 func sparesTrustedDisk(m *model.Model, s Symptom, w history.FaultWindow) bool {
 	isOwnData := func(node int) bool {
 		role := m.Roles.Of(node)
@@ -108,7 +109,8 @@ func sparesTrustedDisk(m *model.Model, s Symptom, w history.FaultWindow) bool {
 	}
 	return !slices.ContainsFunc(tasks, func(task model.Task) bool {
 		last := task[len(task)-1]
-		return last.Outcome == history.OK && last.Returned < w.InjectStarted
+		latestCommit := last.Returned + (last.Returned - last.Invoked)
+		return last.Outcome == history.OK && latestCommit < w.InjectStarted
 	})
 }
 

@@ -242,9 +242,12 @@ func TestMaskStandsForOneValue(t *testing.T) {
 
 func TestTrustedDiskIsBlamedOnlyForAnEarlierOperation(t *testing.T) {
 	t.Parallel()
-	for want, b := range map[string]*bank{
-		metrics.PowerCutDisk: newBank(true).fail().run("credit").kill(1),
-		metrics.IntactDisk:   newBank(true).run("credit").kill(1).fail(),
+	justAcknowledged := newBank(true).run("credit").kill(1).fail()
+	justAcknowledged.Operations[len(justAcknowledged.Operations)-1].Returned = justAcknowledged.FaultWindows[0].InjectStarted - time.Millisecond
+	for b, want := range map[*bank]string{
+		newBank(true).fail().run("credit").kill(1): metrics.PowerCutDisk,
+		newBank(true).run("credit").kill(1).fail(): metrics.IntactDisk,
+		justAcknowledged: metrics.IntactDisk,
 	} {
 		b.Roles[1].Trusted = true
 		b.Requests = nil
