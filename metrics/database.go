@@ -27,7 +27,8 @@ type DatabaseDifference struct {
 	Tables []history.Place `json:"tables"`
 	// Written has the places with the part of an operation that is half done.
 	Written []history.Place `json:"written,omitempty"`
-	Retry   string          `json:"retry,omitempty"` // as in history.Effect
+	Retry   string          `json:"retry,omitempty"`   // as in history.Effect
+	Surplus []history.Place `json:"surplus,omitempty"` // likewise
 	// Hits has one fault for each request that has caused it.
 	Hits  []Interruption `json:"hits"`
 	Times int            `json:"times"`
@@ -42,6 +43,7 @@ func NewDatabaseDifference(h *history.History, e history.Effect) DatabaseDiffere
 		d.Tables = e.Places(history.PartTwice)
 	case history.HalfDone:
 		d.Written = e.Places(history.PartDone, history.PartBegun)
+		d.Surplus = e.Surplus
 	case history.Incomplete:
 	}
 	d.Hits = []Interruption{}
@@ -66,6 +68,9 @@ func (d DatabaseDifference) String() string {
 	}
 	if d.Kind == history.DoneTwice {
 		return text + ": too much in " + listPlaces(d.Tables)
+	}
+	if len(d.Surplus) > 0 {
+		return text + ": a retry completes it, but the first attempt leaves too much in " + listPlaces(d.Surplus)
 	}
 	text += ": too little in " + listPlaces(d.Tables)
 	if d.Kind == history.Incomplete {
@@ -132,7 +137,8 @@ func compareDifferences(a, b DatabaseDifference) int {
 // add joins the differences that have the same tables. The order of the records does not matter.
 func (c *DatabaseComparison) add(d DatabaseDifference) {
 	i := slices.IndexFunc(c.Differences, func(other DatabaseDifference) bool {
-		return other.Kind == d.Kind && other.Operation == d.Operation && other.Retry == d.Retry && slices.Equal(other.Tables, d.Tables)
+		hasSameRetry := other.Retry == d.Retry && slices.Equal(other.Surplus, d.Surplus)
+		return other.Kind == d.Kind && other.Operation == d.Operation && hasSameRetry && slices.Equal(other.Tables, d.Tables)
 	})
 	if i < 0 {
 		c.Differences = append(c.Differences, d)
@@ -209,8 +215,11 @@ func (c *databaseCounter) summarize(s *Summary) {
 		}
 		d.Tables = slices.DeleteFunc(slices.Clone(d.Tables), varies)
 		d.Written = slices.DeleteFunc(slices.Clone(d.Written), varies)
+		hadSurplus := len(d.Surplus) > 0
+		d.Surplus = slices.DeleteFunc(slices.Clone(d.Surplus), varies)
 		hasWrittenNothing := d.Kind == history.HalfDone && len(d.Written) == 0
-		if len(d.Tables) > 0 && !hasWrittenNothing {
+		isMended := hadSurplus && len(d.Surplus) == 0
+		if len(d.Tables) > 0 && !hasWrittenNothing && !isMended {
 			sum.add(d)
 		}
 	}

@@ -32,6 +32,8 @@ type Effect struct {
 	Parts          []Part        `json:"parts"`
 	// Retry is the result if the same user has tried again, after which the database still had a part: RetryOK or RetryFailed.
 	Retry string `json:"retry,omitempty"`
+	// Surplus is set if the retry has completed the operation. It has the places where the part of the first attempt stays in addition.
+	Surplus []Place `json:"surplus,omitempty"`
 }
 
 // The values of Effect.Retry.
@@ -111,9 +113,15 @@ func (e Effect) Kind() EffectKind {
 
 // Without returns the effect without some places.
 func (e Effect) Without(leftOut []LeftOut) Effect {
-	e.Parts = slices.DeleteFunc(slices.Clone(e.Parts), func(p Part) bool {
-		return slices.ContainsFunc(leftOut, func(l LeftOut) bool { return l.Covers(e.Operation, p.Place) })
-	})
+	isLeftOut := func(p Place) bool {
+		return slices.ContainsFunc(leftOut, func(l LeftOut) bool { return l.Covers(e.Operation, p) })
+	}
+	hadSurplus := len(e.Surplus) > 0
+	e.Surplus = slices.DeleteFunc(slices.Clone(e.Surplus), isLeftOut)
+	e.Parts = slices.DeleteFunc(slices.Clone(e.Parts), func(p Part) bool { return isLeftOut(p.Place) })
+	if hadSurplus && len(e.Surplus) == 0 { // nothing else remained after the retry
+		e.Parts = nil
+	}
 	return e
 }
 

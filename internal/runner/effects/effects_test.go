@@ -88,6 +88,16 @@ func loggedSignUp(isLogged func(number int) bool) script {
 	}
 }
 
+// loggedOrder logs each attempt first, and so twice if the order is retried.
+func loggedOrder(s *shop, r request) int {
+	s.put("log", fmt.Sprint(r.key, r.isHit), 0)
+	if r.isHit {
+		return 503
+	}
+	s.put("orders", r.key, 0)
+	return 200
+}
+
 // countedOrder raises the counter of its product, which begins at the first order of that product. The fault meets an order of a product
 // that nobody has ordered yet, and does no harm to it.
 func countedOrder(status int) script {
@@ -118,6 +128,7 @@ func TestEffectOfAFault(t *testing.T) {
 	}{
 		"a retry is refused":      {script: signUp(true), want: "half done: addresses, retry failed"},
 		"a retry completes it":    {script: signUp(false)},
+		"a retry adds to a part":  {script: loggedOrder, want: "half done: orders, retry ok, surplus in [log]"},
 		"an amount twice":         {script: deposit(2, 200), want: "done twice: accounts.amount"},
 		"twice, and an error":     {script: deposit(2, 503), want: "done twice: accounts.amount"},
 		"success without it":      {script: deposit(0, 200), want: "acknowledged, but incomplete: accounts.amount"},
@@ -196,6 +207,9 @@ func describe(d *history.Database) (text string) {
 		text += fmt.Sprintf("%s: %s", e.Kind(), e.Places(history.PartMissing, history.PartTwice)[0])
 		if e.Retry != "" {
 			text += ", retry " + e.Retry
+		}
+		if len(e.Surplus) > 0 {
+			text += fmt.Sprint(", surplus in ", e.Surplus)
 		}
 	}
 	return text

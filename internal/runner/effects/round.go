@@ -239,6 +239,10 @@ func (r *Round) retry(ctx context.Context, c comparison, e history.Effect) (hist
 	e.Retry = history.RetryFailed
 	if again.subject.isAcknowledged() {
 		e.Retry = history.RetryOK
+		last := again.effect(changesBetween(r.before, r.settled))
+		if len(last.Places(history.PartMissing, history.PartBegun)) == 0 {
+			e.Surplus = last.Places(history.PartTwice)
+		}
 	}
 	if open(r.settled) == "" {
 		e.Parts = nil
