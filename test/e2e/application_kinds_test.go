@@ -96,8 +96,11 @@ invariants: {kept: {request: GET /all, result: '. as $rows | all($acked[]; $rows
 
 func wantResponseAsText(t *testing.T, r result) {
 	t.Helper()
-	if !says(r.stdout, "<blink>") || strings.Contains(r.stdout+r.stderr, "\x1b[2J") {
-		t.Errorf("want the response as text: %q", r.stdout+r.stderr)
+	// The result of the run fits one screen, on which the missing keys and a second problem leave no room for the response.
+	details := r.run(t, currentUser(), "check", "--verbose", "--plugins", "plugins", r.campaign(t))
+	all := r.stdout + r.stderr + details.stdout + details.stderr
+	if !says(details.stdout, "<blink>") || strings.Contains(all, "\x1b[2J") {
+		t.Errorf("want the response as text: %q", all)
 	}
 	r.run(t, currentUser(), "report", "--plugins", "plugins", "--out", "site", r.campaign(t)).wantStatus(t, 0)
 	var pages strings.Builder
