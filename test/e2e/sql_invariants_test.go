@@ -19,7 +19,7 @@ func TestInvariantsInSQL(t *testing.T) {
 		want          string
 	}{
 		{"none", lostCommit + " then kill(node=db)", 0, "PASS"},
-		{"retry", lostCommit, 1, "charged_once is broken"},
+		{"retry", lostCommit, 1, "order breaks charged_once if the response to web -> db: COMMIT after INSERT INTO jobs is lost"},
 		{"split", `kill(node=worker,request="COMMIT after UPDATE accounts")`, 1, "money_is_conserved is broken"},
 		{"early_ack", `kill(node=worker,request="COMMIT after DELETE FROM jobs")`, 1, "invariant: all_orders_paid"},
 	} {
