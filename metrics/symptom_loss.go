@@ -91,8 +91,8 @@ func suspect(m *model.Model, s *Symptom, faults []history.FaultWindow) []history
 }
 
 // sparesTrustedDisk reports whether a power cut has hit only trusted data, and nothing shows that it took any. The evidence would be
-// a lost operation that had its response well before the cut. The application may have acknowledged a later one without a commit, or
-// before it. Such a commit still gets as much time as the whole operation took.
+// a lost operation that had its response well before the cut. A later response is weak evidence, because the application may respond
+// before it commits. For example, an operation that took 50 ms must have had its response more than 50 ms before the cut.
 func sparesTrustedDisk(m *model.Model, s Symptom, w history.FaultWindow) bool {
 	isOwnData := func(node int) bool {
 		role := m.Roles.Of(node)

@@ -32,7 +32,7 @@ type Effect struct {
 	Parts          []Part        `json:"parts"`
 	// Retry is the result if the same user has tried again, after which the database still had a part: RetryOK or RetryFailed.
 	Retry string `json:"retry,omitempty"`
-	// Surplus is set if the retry has completed the operation. It has the places where the part of the first attempt stays in addition.
+	// Surplus is set if the retry has completed the operation. It lists the places where the first attempt has left extra data.
 	Surplus []Place `json:"surplus,omitempty"`
 }
 

@@ -86,14 +86,15 @@ func Last(lines []string) Crash {
 	return crash
 }
 
-// footer matches lines that mention an error, but are the same for every error: links to a manual, and the reports of programs such as
-// make and npm that their command has failed.
+// footer matches lines that are the same for every error. Examples are links to a manual, and the lines that make and npm print after
+// a command has failed.
 var footer = pattern(`^(?i:for more (?:information|details)|see|visit)\b.* https?://|` +
 	`^g?make(?:\[\d+\])?: \*\*\* .*Error \d+$|^npm (?:error|ERR!)|^error Command failed with exit code|ELIFECYCLE|^error: script ".*" exited with`)
 
-// withoutFooters also removes the footer of SQLAlchemy, and the statement that it quotes before that, whose lines may look like errors.
+// withoutFooters returns the lines without their footers. SQLAlchemy quotes the failed statement before its footer. That statement is
+// removed too, because text such as "NOT NULL" looks like an error.
 func withoutFooters(lines []string) (kept []string) {
-	statement := -1 // the position in kept at which the last one began
+	statement := -1 // the index in kept of the last quoted statement
 	for _, line := range lines {
 		switch {
 		case strings.HasPrefix(line, "[SQL: "):

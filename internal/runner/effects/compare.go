@@ -46,7 +46,7 @@ func (c comparison) effect(found changes) history.Effect {
 	return e
 }
 
-// upsertedTables returns the tables in which the subject has inserted a row in place of an update. Their changes prove nothing.
+// upsertedTables returns the tables in which the subject has inserted a row in place of an update. They are not compared.
 //
 // Suppose that an order raises the counter of its product, and that each product had one while the baseline was learned. On another
 // cluster, the first order of a product inserts that counter. No older row is raised then, but the order is complete.
@@ -63,7 +63,7 @@ func (c comparison) upsertedTables(b *baseline, found changes) (tables []sqlstat
 	return tables
 }
 
-// surplus returns by how much a change exceeds that of the steps which the subject has begun. It returns 0 if that is unknown.
+// surplus returns the subject's actual change minus its expected change. It returns 0 if either is unknown.
 func (c comparison) surplus(b *baseline, q quantity, found changes) float64 {
 	own, isOwnKnown := c.withoutOthers(q, found[q])
 	expected, isExpectedKnown := b.expected(q, c.subject, c.begunSteps(b))

@@ -60,7 +60,7 @@ type Cluster struct {
 	IsSpent bool
 
 	// isWarm is set once each operation has run on the cluster. A first run may create rows that all later ones only use, such as an
-	// account for fees. So it neither belongs to a baseline, nor is compared with one.
+	// account for fees. First runs are therefore neither learned nor compared.
 	isWarm bool
 	// disturbed is the end of the last fault that the observer did not follow. The workers may still be repairing its damage.
 	disturbed time.Time

@@ -88,7 +88,7 @@ func loggedSignUp(isLogged func(number int) bool) script {
 	}
 }
 
-// loggedOrder logs each attempt first, and so twice if the order is retried.
+// loggedOrder writes a log row before each attempt. A retried order therefore has two log rows.
 func loggedOrder(s *shop, r request) int {
 	s.put("log", fmt.Sprint(r.key, r.isHit), 0)
 	if r.isHit {
@@ -98,8 +98,8 @@ func loggedOrder(s *shop, r request) int {
 	return 200
 }
 
-// countedOrder raises the counter of its product, which begins at the first order of that product. The fault meets an order of a product
-// that nobody has ordered yet, and does no harm to it.
+// countedOrder increments a counter for its product. The order under the fault is the first one for its product, so it inserts the
+// counter instead. That order is complete, whichever status it returns.
 func countedOrder(status int) script {
 	return func(s *shop, r request) int {
 		s.put("orders", r.key, 0)
@@ -112,7 +112,7 @@ func countedOrder(status int) script {
 	}
 }
 
-// openAccount also opens the account for fees, unless that exists.
+// openAccount adds an account. Its first run also adds a shared account for fees.
 func openAccount(s *shop, r request) int {
 	s.put("accounts", "fees", 0)
 	s.put("accounts", r.key, 0)
