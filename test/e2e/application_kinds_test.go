@@ -73,6 +73,10 @@ invariants: {kept: {request: GET /, result: '[$acked[].key] - split(" ") == []'}
 				}
 				if w.run(t, u, "check", "--plugins", "plugins", w.campaign(t)).wantStatus(t, status); status == 1 {
 					wantResponseAsText(t, r)
+					// With rows, the loss is a second problem, and the short result has no room for the response.
+					if name != "rows" && !says(r.stdout, "<blink>") {
+						t.Errorf("the result lacks the response: %q", r.stdout)
+					}
 				}
 			}
 		})
@@ -96,7 +100,6 @@ invariants: {kept: {request: GET /all, result: '. as $rows | all($acked[]; $rows
 
 func wantResponseAsText(t *testing.T, r result) {
 	t.Helper()
-	// The result of the run fits one screen, on which the missing keys and a second problem leave no room for the response.
 	details := r.run(t, currentUser(), "check", "--verbose", "--plugins", "plugins", r.campaign(t))
 	all := r.stdout + r.stderr + details.stdout + details.stderr
 	if !says(details.stdout, "<blink>") || strings.Contains(all, "\x1b[2J") {
