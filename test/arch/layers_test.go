@@ -29,7 +29,7 @@ type layer struct {
 // basics are all that the framework and the server share.
 func basics() packages {
 	return packages{
-		"internal/input", "internal/sys/buildinfo", "internal/sys/gcpace",
+		"internal/input", "internal/sys/buildinfo", "internal/sys/each", "internal/sys/gcpace", "internal/sys/owner", "internal/sys/procs",
 		"internal/cli/appdoc", "internal/cli/argorder", "internal/cli/flagvalue", "internal/cli/termtext",
 	}
 }

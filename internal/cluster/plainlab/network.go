@@ -12,6 +12,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
+	"chaosctl/internal/sys/owner"
 	"chaosctl/internal/sys/procs"
 	"chaosctl/internal/sys/relay"
 )
@@ -88,7 +89,7 @@ func (n *network) Intercept(_ context.Context, node int, handle handler) (stop f
 
 // serve leads a connection at a relay through the handlers of its sender.
 func (n *network) serve(conn *net.TCPConn, to int, target netip.AddrPort) {
-	if n.machine.endpoints[to].Socket != "" && !relay.IsOfThisUser(conn) {
+	if n.machine.endpoints[to].Socket != "" && !owner.Admits(conn) {
 		relay.Reset(conn)
 		return
 	}
@@ -107,7 +108,7 @@ func (n *network) serve(conn *net.TCPConn, to int, target netip.AddrPort) {
 
 // senderOf takes every process that belongs to no node for the caller, which may be a browser or a test runner outside chaosctl.
 func (n *network) senderOf(conn *net.TCPConn) int {
-	if peer, isOpen := relay.PeerOf(conn); isOpen {
+	if peer, isOpen := owner.PeerOf(conn); isOpen {
 		if pid, isFound := n.holders.Find(peer, func(pid int) bool { return n.machine.nodeOf(pid) != noNode }); isFound {
 			return n.machine.nodeOf(pid)
 		}

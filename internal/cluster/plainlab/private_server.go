@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/sys/owner"
 	"chaosctl/internal/sys/relay"
 )
 
@@ -71,7 +72,7 @@ func (p *privateServer) accepts() bool {
 }
 
 func (p *privateServer) serve(conn *net.TCPConn) {
-	if !relay.IsOfThisUser(conn) {
+	if !owner.Admits(conn) {
 		relay.Reset(conn)
 		return
 	}

@@ -5,14 +5,12 @@ import (
 	"io"
 	"net"
 	"net/netip"
-	"os"
 	"sync"
 	"syscall"
 	"testing"
 
 	"go.uber.org/goleak"
 
-	"chaosctl/internal/sys/procs"
 	"chaosctl/internal/sys/relay"
 )
 
@@ -63,36 +61,6 @@ func TestPortRefusesAndKeepsItsAddress(t *testing.T) {
 		conn.CloseWrite()
 		if got := must(io.ReadAll(conn)); string(got) != "request" {
 			t.Errorf("the response after a half close is %q", got)
-		}
-		conn.Close()
-	}
-}
-
-func TestPeerIsFoundOnlyWhileItIsOpen(t *testing.T) {
-	accepted := make(chan *net.TCPConn)
-	port := serve(t, "127.0.0.1:0", func(conn *net.TCPConn) { accepted <- conn })
-	for name, family := range map[string]int{"IPv4": syscall.AF_INET, "IPv6 with a mapped address": syscall.AF_INET6} {
-		number := port.Addr().(*net.TCPAddr).Port
-		var to syscall.Sockaddr = &syscall.SockaddrInet4{Port: number, Addr: [4]byte{127, 0, 0, 1}}
-		if family == syscall.AF_INET6 {
-			to = &syscall.SockaddrInet6{Port: number, Addr: netip.MustParseAddr("::ffff:127.0.0.1").As16()}
-		}
-		client, err := syscall.Socket(family, syscall.SOCK_STREAM, 0)
-		if errors.Is(err, syscall.EAFNOSUPPORT) {
-			continue
-		}
-		if err := errors.Join(err, syscall.Connect(client, to)); err != nil {
-			t.Fatal(err)
-		}
-		conn := <-accepted
-		peer, isFound := relay.PeerOf(conn)
-		holder, _ := new(procs.HolderFinder).Find(peer, func(int) bool { return true })
-		if !isFound || peer.UID != os.Geteuid() || holder != os.Getpid() || !relay.IsOfThisUser(conn) {
-			t.Errorf("%s: the peer is %+v, of process %d", name, peer, holder)
-		}
-		syscall.Close(client)
-		if relay.IsOfThisUser(conn) {
-			t.Errorf("%s: a closed socket, which shows as root's, is admitted", name)
 		}
 		conn.Close()
 	}

@@ -8,6 +8,7 @@ import (
 	"os"
 
 	"chaosctl/internal/sys/each"
+	"chaosctl/internal/sys/owner"
 	"chaosctl/internal/sys/relay"
 )
 
@@ -24,7 +25,7 @@ func openHostPorts(ctx context.Context, count int, c control) (hostPorts, error)
 		}
 		ports = append(ports, port)
 		go port.Serve(func(conn *net.TCPConn) {
-			if relay.IsOfThisUser(conn) {
+			if owner.Admits(conn) {
 				_ = c.send(relayToNode, number, conn) // the child may have ended
 			}
 			_ = conn.Close()
