@@ -279,8 +279,8 @@ func TestExposedAddress(t *testing.T) {
 		want string // in the log; empty for no warning
 	}{
 		"loopback":                   {"127.0.0.1", nil, ""},
-		"all interfaces":             {"0.0.0.0", nil, "off: TLS (--tls-cert), mTLS (--mtls-allowlist), API key (--api-key-file)"},
-		"all interfaces, with a key": {"0.0.0.0", []string{"k"}, "off: TLS (--tls-cert), mTLS (--mtls-allowlist)\""},
+		"all interfaces":             {"0.0.0.0", nil, "get status 403: to admit them, set an API key (--api-key-file)"},
+		"all interfaces, with a key": {"0.0.0.0", []string{"k"}, "TLS is off (--tls-cert)"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -47,6 +47,7 @@ func (c Config) serveHTTP(ctx context.Context, listener net.Listener, credential
 			}
 			handler.ServeHTTP(w, r)
 		}),
+		ConnContext:       access.WithConnection,
 		ConnState:         connections.track,
 		Protocols:         protocols,
 		TLSConfig:         tlsConfig,

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"chaosctl/server/internal/access"
+	"chaosctl/server/internal/httpapi"
 	"chaosctl/server/internal/mcp"
 	"chaosctl/server/internal/memory"
 	"chaosctl/server/internal/service"
@@ -78,7 +79,8 @@ func (c Config) withMCP(ctx context.Context, m MCPConfig, address net.Addr, do f
 const mcpShutdownGrace = 5 * time.Second
 
 // ListenMCP serves agents over streamable HTTP on an address (host:port) until ctx ends, at the path /mcp. Clients
-// send an API key in X-API-Key or as a bearer token. Without API keys the address must be a loopback address.
+// send an API key in X-API-Key or as a bearer token. Without API keys the address must be a loopback address, and
+// only the user of the server and root are admitted.
 func ListenMCP(ctx context.Context, c Config, m MCPConfig, address string) error {
 	c = c.withLogger()
 	c.ShutdownGrace = mcpShutdownGrace
@@ -92,13 +94,13 @@ func ListenMCP(ctx context.Context, c Config, m MCPConfig, address string) error
 		return err
 	}
 	defer listener.Close() //nolint:errcheck // serveHTTP normally closes it first
-	if credentials.Keys.PeerKey() == "" && !isLoopback(listener.Addr()) {
+	if credentials.IsOwnerOnly() && !isLoopback(listener.Addr()) {
 		return fmt.Errorf("%s can be reached by other machines: set an API key, or use a loopback address", address)
 	}
 	return c.withMCP(ctx, m, listener.Addr(), func(server *mcp.Server) error {
 		handler := server.HTTPHandler()
 		routes := http.NewServeMux()
-		routes.Handle("/mcp", credentials.Keys.RequireKey(withoutReadDeadline(handler)))
+		routes.Handle("/mcp", httpapi.RequireOwner(credentials, credentials.Keys.RequireKey(withoutReadDeadline(handler))))
 		closeStreams := context.AfterFunc(ctx, func() { _ = handler.Close() }) // otherwise event streams stay open
 		defer closeStreams()
 		return errors.Join(c.serveHTTP(ctx, listener, credentials, acceptBearerTokens(routes)), handler.Close())

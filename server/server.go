@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"strings"
 	"sync"
 	"time"
 
@@ -56,7 +55,7 @@ func ServeWithInterceptors(ctx context.Context, c Config, interceptors Intercept
 	}
 	memories := service.New(database, clock, replication, c.serviceOptions(), c.Logger)
 	driver.observe(database, memories, clock)
-	api := httpapi.New(memories, &credentials.Keys, c.Logger)
+	api := httpapi.RequireOwner(credentials, httpapi.New(memories, &credentials.Keys, c.Logger))
 
 	var listening net.ListenConfig
 	listening.SetMultipathTCP(false) // it slows down every new connection, also of clients without it
@@ -93,8 +92,12 @@ func (c Config) logAddress(address net.Addr, credentials *access.Credentials) {
 		scheme = "https"
 	}
 	c.Logger.Info(fmt.Sprintf("ai-memory listening on %s://%s", scheme, address))
-	if missing := credentials.MissingProtections(); len(missing) > 0 && !isLoopback(address) {
-		c.Logger.Warn("this address can be reached from other machines; off: " + strings.Join(missing, ", "))
+	switch {
+	case isLoopback(address):
+	case credentials.IsOwnerOnly():
+		c.Logger.Warn("clients of other users and machines get status 403: to admit them, set an API key (--api-key-file)")
+	case !c.Access.UsesTLS():
+		c.Logger.Warn("this address can be reached from other machines, and TLS is off (--tls-cert)")
 	}
 }
 

@@ -34,6 +34,7 @@ type Options struct {
 type Adapter struct {
 	binary  string
 	secret  string // of the cluster; without one, nodes need more connections to confirm each other
+	apiKey  string // of nodes on other hosts, which admit no client of this one without it; the others ignore it
 	timeout time.Duration
 	client  *httpclient.Client
 	pages   pageCache
@@ -46,6 +47,7 @@ func New(o Options) *Adapter {
 	a := &Adapter{
 		binary:  o.Binary,
 		secret:  rand.Text(),
+		apiKey:  rand.Text(),
 		timeout: o.Timeout,
 		client:  httpclient.New(),
 	}
@@ -86,6 +88,9 @@ func (a *Adapter) Command(n cluster.NodeConfig) *exec.Cmd {
 		"AI_MEMORY_CLUSTER_SECRET=" + a.secret,
 		"NO_COLOR=1",
 	}
+	if n.Remote {
+		cmd.Env = append(cmd.Env, "AI_MEMORY_API_KEY="+a.apiKey)
+	}
 	return cmd
 }
 
@@ -96,6 +101,11 @@ func (a *Adapter) Leader(context.Context, []cluster.NodeConfig) (int, error) {
 
 // CloseIdle closes the connections that are not in use.
 func (a *Adapter) CloseIdle() { a.client.CloseIdle() }
+
+// header returns the header of a request.
+func (a *Adapter) header() map[string]string {
+	return map[string]string{"Content-Type": "application/json", "X-API-Key": a.apiKey}
+}
 
 // memoriesURL returns the URL for creating and listing memories.
 func memoriesURL(n cluster.NodeConfig) string { return baseURL(n, n.Index) + "/api/v1/memories" }

@@ -1,8 +1,10 @@
 package aimemory_test
 
 import (
+	"net/http"
 	"os"
 	"regexp"
+	"slices"
 	"testing"
 	"time"
 
@@ -37,5 +39,16 @@ func TestCommand(t *testing.T) {
 	}
 	if diff := cmp.Diff(env, cmd.Env); diff != "" {
 		t.Errorf("environment (-want +got):\n%s", diff)
+	}
+}
+
+func TestNodeOnAnotherHostHasTheKeyOfItsClients(t *testing.T) {
+	t.Parallel()
+	a, keys := newAdapter(t, 0), make(chan string, 1)
+	node := serve(t, func(_ http.ResponseWriter, r *http.Request) { keys <- r.Header.Get("X-API-Key") })
+	node.Remote = true
+	a.Write(t.Context(), node, cluster.Write{Key: "k"})
+	if key := <-keys; key == "" || !slices.Contains(a.Command(node).Env, "AI_MEMORY_API_KEY="+key) {
+		t.Errorf("clients send the key %q, which the node lacks", key)
 	}
 }

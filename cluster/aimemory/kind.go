@@ -34,9 +34,15 @@ func Kind() system.Kind {
 }
 
 func collectGarbage(ctx context.Context, t system.ActionTarget) error {
-	client := httpclient.New()
+	a, isAdapter := t.Server.(*Adapter)
+	if !isAdapter {
+		return fmt.Errorf("%T is not the adapter of ai-memory", t.Server)
+	}
+	client := httpclient.New() // an idle connection of the adapter may lead to an earlier process of the node
 	defer client.CloseIdle()
-	answer, err := client.Do(ctx, httpclient.Request{Method: http.MethodPost, URL: baseURL(t.Node, t.Node.Index) + "/api/v1/gc", MaxAnswer: maxAnswer})
+	answer, err := client.Do(ctx, httpclient.Request{
+		Method: http.MethodPost, URL: baseURL(t.Node, t.Node.Index) + "/api/v1/gc", Header: a.header(), MaxAnswer: maxAnswer,
+	})
 	if err == nil && answer.Code != http.StatusOK {
 		err = fmt.Errorf("status %d: %s", answer.Code, httpclient.Message(answer.Body))
 	}

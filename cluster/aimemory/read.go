@@ -176,7 +176,9 @@ func (a *Adapter) get(ctx context.Context, url string, answer any) error {
 }
 
 func (a *Adapter) getText(ctx context.Context, url string) ([]byte, error) {
-	response, err := a.client.Do(ctx, httpclient.Request{Method: http.MethodGet, URL: url, MaxAnswer: bounded.MaxPage + 1, IsRead: true})
+	response, err := a.client.Do(ctx, httpclient.Request{
+		Method: http.MethodGet, URL: url, Header: a.header(), MaxAnswer: bounded.MaxPage + 1, IsRead: true,
+	})
 	switch {
 	case response.Code == 0:
 		return nil, err

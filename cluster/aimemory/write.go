@@ -97,7 +97,7 @@ func (a *Adapter) send(
 	ctx, cancel := context.WithTimeoutCause(ctx, a.timeout, fmt.Errorf("no response within %v", a.timeout))
 	defer cancel()
 	answer, err := a.client.Do(ctx, httpclient.Request{
-		Method: method, URL: url, Header: map[string]string{"Content-Type": "application/json"}, Body: body, Sent: sent, MaxAnswer: maxAnswer,
+		Method: method, URL: url, Header: a.header(), Body: body, Sent: sent, MaxAnswer: maxAnswer,
 	})
 	result.Code, result.Body = answer.Code, httpclient.Message(answer.Body)
 	switch {

@@ -2,6 +2,7 @@ package cli_test
 
 import (
 	"fmt"
+	"net/http"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -34,5 +35,17 @@ func TestClusterStatus(t *testing.T) {
 	state := d.runJSON(t, "cluster", "status", "--url", url)
 	if replication := state["replication"].(map[string]any); replication["quorum_writes"] != 2.0 || replication["quarantined_rows"] != 0.0 {
 		t.Errorf("state %v", state)
+	}
+}
+
+func TestQuorumIsMajorityByDefault(t *testing.T) {
+	t.Parallel()
+	peers := fmt.Sprintf("http://127.0.0.1:%d,http://127.0.0.1:%d", freeport.New(t), freeport.New(t))
+	p := startServer(t, freeport.New(t), filepath.Join(t.TempDir(), "m.db"), "--quorum-peers", peers, "--quorum-timeout-ms", "100")
+	if status := p.create("alone"); status != http.StatusServiceUnavailable {
+		t.Errorf("a write without any peer gets status %d", status)
+	}
+	if got := newTestDir(t).run(t, "cluster", "status", "--url", p.base); !strings.Contains(got.out, "a write needs 2 of 3 nodes") {
+		t.Errorf("status: %s%s", got.out, got.err)
 	}
 }

@@ -67,6 +67,9 @@ func TestRecordedFlags(t *testing.T) {
 			continue
 		}
 		for _, f := range command.Options {
+			if f.Long == "--quorum-writes" { // its default depends on the peers
+				f.Default = ""
+			}
 			if difference := f.compare(append(appdoc.DescribeFlags(found.Flags), appdoc.DescribeGlobalFlags(app)...)); difference != "" {
 				t.Errorf("%s %s: %s", name, f.Long, difference)
 			}

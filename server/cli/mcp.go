@@ -27,7 +27,7 @@ func mcpCommand() *cli.Command {
 			},
 			&cli.StringFlag{
 				Name:  "http",
-				Usage: "serve streamable HTTP on `ADDRESS` (host:port) instead of stdin and stdout; addresses other than loopback need an API key",
+				Usage: "serve streamable HTTP on `ADDRESS` (host:port) instead of stdin and stdout; other users and addresses other than loopback need an API key",
 			},
 			&cli.StringFlag{Name: "api-key-file", Usage: "with --http: accept the API keys in `FILE`, one per line"},
 			allowOriginFlag(),

@@ -3,6 +3,7 @@ package cli
 import (
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 	"time"
 
@@ -29,7 +30,7 @@ func serveCommand() *cli.Command {
 			&cli.StringFlag{
 				Name: "api-key-file",
 				Usage: "accept the API keys in `FILE`, one per line, and send the first to peers with ai-memory 0.6.0. " +
-					"The file is reloaded when it changes and at SIGHUP. Without any key, every client has access",
+					"The file is reloaded when it changes and at SIGHUP. Without a key or --mtls-allowlist, only your user and root have access",
 			},
 			&cli.StringFlag{
 				Name: "api-key",
@@ -44,7 +45,8 @@ func serveCommand() *cli.Command {
 				Name: "mtls-allowlist", Usage: "accept only client certificates whose SHA-256 fingerprints are in `FILE`, one per line",
 			},
 
-			countFlag("quorum-writes", "acknowledge a write when `W` nodes hold it, this one included; use a majority, such as 2 of 3; 0 turns replication off", 0),
+			optionalCountFlag("quorum-writes",
+				"acknowledge a write when `W` nodes hold it, this one included; by default a majority, such as 2 of 3; 0 turns replication off"),
 			&cli.StringFlag{Name: "quorum-peers", Usage: "base `URLS` of the other nodes, separated by commas"},
 			countFlag("quorum-timeout-ms", "wait up to `MILLISECONDS` for other nodes to hold a write", server.DefaultQuorumTimeout.Milliseconds()),
 			&cli.StringFlag{Name: "quorum-client-cert", Usage: "present the PEM certificate in `FILE` to peers"},
@@ -128,7 +130,9 @@ func serveConfig(c *cli.Context, file fileConfig) (server.Config, error) {
 		TLSCert: c.String("tls-cert"), TLSKey: c.String("tls-key"), MTLSAllowlist: c.String("mtls-allowlist"),
 		ClientCert: c.String("quorum-client-cert"), ClientKey: c.String("quorum-client-key"), PeerCA: c.String("quorum-ca"),
 	}
-	config.QuorumWrites, config.QuorumPeers = count(c, "quorum-writes"), optional(c, "quorum-peers")
+	if err := setQuorum(c, &config); err != nil {
+		return config, err
+	}
 	config.QuorumTimeout = time.Duration(count(c, "quorum-timeout-ms")) * time.Millisecond
 	config.ShutdownGrace = time.Duration(count(c, "shutdown-grace-secs")) * time.Second
 	config.WebhookAllowLoopback = c.Bool("webhook-allow-loopback")
@@ -141,6 +145,22 @@ func serveConfig(c *cli.Context, file fileConfig) (server.Config, error) {
 	return config, setServerAPIKeys(c, file, &config.Access)
 }
 
+// setQuorum never lets a write have fewer copies than the flags suggest.
+func setQuorum(c *cli.Context, config *server.Config) error {
+	config.QuorumWrites, config.QuorumPeers = count(c, "quorum-writes"), optional(c, "quorum-peers")
+	nodes := 1
+	if config.QuorumPeers != nil {
+		nodes += len(strings.Split(*config.QuorumPeers, ","))
+	}
+	if !c.IsSet("quorum-writes") {
+		config.QuorumWrites = nodes/2 + 1
+	}
+	if config.QuorumWrites > nodes {
+		return usagef("--quorum-writes %d exceeds the number of nodes, which is %d: list the other nodes in --quorum-peers", config.QuorumWrites, nodes)
+	}
+	return nil
+}
+
 // setServerAPIKeys is setAPIKeys for commands that listen. It also fails if a key may be lost in the configuration file.
 func setServerAPIKeys(c *cli.Context, file fileConfig, config *access.Config) error {
 	if err := setAPIKeys(c, file, config); err != nil {
@@ -150,7 +170,7 @@ func setServerAPIKeys(c *cli.Context, file fileConfig, config *access.Config) er
 }
 
 // setAPIKeys uses the first source of API keys: --api-key-file, --api-key, the environment, the configuration file.
-// It fails if a source is given but unreadable, because a server without a key is open to everyone.
+// It fails if a source is given but unreadable, because the server would then not ask for the key.
 func setAPIKeys(c *cli.Context, file fileConfig, config *access.Config) error {
 	switch env := os.Getenv(apiKeyVariable); {
 	case c.IsSet("api-key-file"):

@@ -357,6 +357,8 @@ func TestUsage(t *testing.T) {
 		{[]string{"serve", "--port", "x"}, 2, "", "error: "},
 		{[]string{"serve", "--port", "70000"}, 2, "", "error: port 70000"},
 		{[]string{"serve", "--quorum-writes", "-1"}, 2, "", "error: "},
+		{[]string{"serve", "--quorum-writes", "2"}, 2, "", "error: --quorum-writes 2 exceeds the number of nodes, which is 1"},
+		{[]string{"serve", "--quorum-writes", "3", "--quorum-peers", "http://a"}, 2, "", "error: --quorum-writes 3 exceeds the number of nodes"},
 		{[]string{"serve", "here"}, 2, "", "error: unexpected argument 'here'"},
 		{[]string{"serve", "--quorum-writes", "2", "--quorum-peers", ""}, 2, "", `error: quorum peer 1 (""): it is empty`},
 		{[]string{"serve", "--quorum-writes", "2", "--quorum-peers", "http://a,nonsense"}, 2, "", `error: quorum peer 2 ("nonsense")`},

@@ -45,6 +45,9 @@ func run(ctx context.Context, args []string, db string, stdout, stderr io.Writer
 		return err
 	}
 	c.DB = db
+	if key := os.Getenv("AI_MEMORY_API_KEY"); key != "" {
+		c.Access.APIKeys = []string{key}
+	}
 	c.Logger = slog.New(slog.NewTextHandler(stdout, nil))
 	afterClose, err := m.prepare(c.DB)
 	if err != nil {

@@ -30,7 +30,7 @@ type layer struct {
 func basics() packages {
 	return packages{
 		"internal/input", "internal/sys/buildinfo", "internal/sys/each", "internal/sys/gcpace", "internal/sys/owner", "internal/sys/procs",
-		"internal/cli/appdoc", "internal/cli/argorder", "internal/cli/flagvalue", "internal/cli/termtext",
+		"internal/sys/sandboxnet", "internal/cli/appdoc", "internal/cli/argorder", "internal/cli/flagvalue", "internal/cli/termtext",
 	}
 }
 

@@ -48,7 +48,7 @@ func (k *APIKeys) PeerKey() string {
 // Authorized reports whether a request has a valid key or needs none. If it has several keys, one valid key is enough.
 func (k *APIKeys) Authorized(r *http.Request) bool {
 	set := k.current.Load()
-	if set == nil || r.Method == http.MethodOptions || r.URL.EscapedPath() == HealthPath {
+	if set == nil || isPublic(r) {
 		return true
 	}
 	for key := range requestKeys(r) {
@@ -57,6 +57,11 @@ func (k *APIKeys) Authorized(r *http.Request) bool {
 		}
 	}
 	return false
+}
+
+// isPublic reports whether everybody may send a request, because its response shows no data.
+func isPublic(r *http.Request) bool {
+	return r.Method == http.MethodOptions || r.URL.EscapedPath() == HealthPath
 }
 
 // RequireKey returns a handler that rejects requests without a valid key.

@@ -13,7 +13,7 @@ import (
 // Config names the keys and certificates of a server. Certificates and their keys are PEM files.
 type Config struct {
 	// Clients send one of the APIKeys in X-API-Key. The server sends the first to peers with ai-memory 0.6.0.
-	// Without keys, every client has access.
+	// Without keys and MTLSAllowlist, only the user of the server and root have access.
 	APIKeys    []string
 	APIKeyFile string // replaces APIKeys; one key per line
 

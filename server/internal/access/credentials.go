@@ -1,4 +1,4 @@
-// Package access checks API keys and client certificates, and reloads them when their files change.
+// Package access checks the API key, certificate or user of a client, and reloads keys and certificates when their files change.
 package access
 
 import (
@@ -152,18 +152,3 @@ func (c *Credentials) PeerTLS() *tls.Config {
 
 // ClusterSecrets returns the secrets that peers share. The node uses the first, and accepts all.
 func (c *Credentials) ClusterSecrets() []string { return *c.secrets.Load() }
-
-// MissingProtections lists the protections that are off, with the flags that turn them on.
-func (c *Credentials) MissingProtections() []string {
-	var missing []string
-	if !c.config.UsesTLS() {
-		missing = append(missing, "TLS (--tls-cert)")
-	}
-	if c.config.MTLSAllowlist == "" {
-		missing = append(missing, "mTLS (--mtls-allowlist)")
-		if c.Keys.PeerKey() == "" {
-			missing = append(missing, "API key (--api-key-file)")
-		}
-	}
-	return missing
-}
