@@ -12,7 +12,7 @@ func backupCommand() *cli.Command {
 		Usage: "save a snapshot of the database, also while a server uses it",
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "to", Usage: "save the snapshot in `FOLDER`", Value: "./backups"},
-			countFlag("keep", "keep the newest `NUMBER` snapshots of the folder and remove the others; 0 keeps all", 48),
+			countFlag("keep", "keep the newest `NUMBER` snapshots of this database in the folder and remove its others; 0 keeps all", 48),
 		},
 		Action: createBackup,
 	}
@@ -40,7 +40,7 @@ func restoreCommand() *cli.Command {
 		Name:  "restore",
 		Usage: "replace the database with a snapshot, while no process uses it",
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "from", Usage: "`PATH` of a snapshot, or of a folder to use its newest snapshot"},
+			&cli.StringFlag{Name: "from", Usage: "`PATH` of a snapshot, or of a folder to use the newest snapshot of the database"},
 			boolFlag("skip-verify", "do not compare the snapshot with its manifest; its integrity is still checked"),
 		},
 		Action: restore,

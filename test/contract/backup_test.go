@@ -160,7 +160,9 @@ func TestBackupMessages(t *testing.T) {
 		exitCode int
 		stderr   string // a prefix; "" wants no output
 	}{
-		{[]string{"backup", "--to", to}, 0, "warning: there was no database " + n.db + ": the snapshot is of a new, empty one; older snapshots are kept\n"},
+		{[]string{"backup", "--to", to}, 1, "Error: there is no database " + n.db + ": name it with --db or AI_MEMORY_DB\n"},
+		{[]string{"store", "-T", "t", "-c", "c"}, 0, ""},
+		{[]string{"backup", "--to", to}, 0, ""},
 		{[]string{"backup", "--to", to}, 0, ""},
 		{[]string{"backup", "--to", n.db}, 1, "Error: creating backup dir " + n.db + "\n\nCaused by:\n    "},
 		{[]string{"backup", "--to", ""}, 2, "error: --to is empty\n"},

@@ -20,9 +20,9 @@ import (
 
 // CreateOptions configures Create.
 type CreateOptions struct {
-	DB      string           // path of the database, which is created if it is missing
+	DB      string           // path of the database, which must exist
 	Dir     string           // directory of the snapshots, which is created if it is missing
-	Keep    int              // maximum number of snapshots afterwards; 0: no limit
+	Keep    int              // maximum number of snapshots of this database afterwards; 0: no limit
 	Version string           // version of the program, for the manifest
 	Now     func() time.Time // default time.Now
 }
@@ -55,14 +55,12 @@ func Create(ctx context.Context, o CreateOptions) (result CreateResult, err erro
 	if o.Now != nil {
 		now = o.Now
 	}
-	if err := checkDatabase(o.DB); err != nil {
+	if err := cmp.Or(checkDatabase(o.DB), checkSource(o.DB)); err != nil {
 		return CreateResult{}, err
 	}
 	if err := createDir(o.Dir); err != nil {
 		return CreateResult{}, fmt.Errorf("creating backup dir %s: %w", o.Dir, err)
 	}
-	_, err = os.Stat(o.DB)
-	isNew := errors.Is(err, fs.ErrNotExist)
 	work, err := newWorkspace(o.Dir, workspacePrefix, func(leftover string) error { return removeOrphans(o.Dir, leftover) })
 	if err != nil {
 		return CreateResult{}, fmt.Errorf("writing to backup dir %s: %w", o.Dir, err)
@@ -76,7 +74,7 @@ func Create(ctx context.Context, o CreateOptions) (result CreateResult, err erro
 		}
 		return CreateResult{}, fmt.Errorf("creating the snapshot failed: %w", err)
 	}
-	manifest := Manifest{SourceDB: o.DB, Version: o.Version, CreatedAt: memory.FormatTime(at)}
+	manifest := Manifest{SourceDB: absolute(o.DB), Version: o.Version, CreatedAt: memory.FormatTime(at)}
 	if manifest.SHA256, manifest.Bytes, err = digest(work.file(workSnapshot)); err != nil {
 		return CreateResult{}, fmt.Errorf("reading the snapshot failed: %w", err)
 	}
@@ -85,11 +83,7 @@ func Create(ctx context.Context, o CreateOptions) (result CreateResult, err erro
 	}
 	path := join(o.Dir, manifest.Snapshot)
 	result = CreateResult{SnapshotPath: path, ManifestPath: manifestPath(path), Manifest: manifest}
-	switch {
-	case isNew:
-		result.Warnings = []error{fmt.Errorf(
-			"there was no database %s: the snapshot is of a new, empty one; older snapshots are kept", o.DB)}
-	case o.Keep > 0:
+	if o.Keep > 0 {
 		result.Removed, result.Warnings = removeOld(work, o.Dir, manifest.Snapshot, o.Keep)
 	}
 	return result, nil

@@ -163,22 +163,6 @@ func TestKeep(t *testing.T) {
 	}
 }
 
-// TestMakeWithoutDatabase makes a backup of a mistyped path. It must warn and keep the old snapshots.
-func TestMakeWithoutDatabase(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	db, to := filepath.Join(dir, "m.db"), filepath.Join(dir, "bk")
-	writeDB(t, db, "one")
-	before := snapshot(t, db, to)
-	made := createBackup(t, backup.CreateOptions{DB: filepath.Join(dir, "mistyped.db"), Dir: to, Keep: 1, Now: atNoon})
-	if len(made.Warnings) != 1 || !strings.Contains(made.Warnings[0].Error(), "mistyped.db") {
-		t.Errorf("warnings %v, want one that names the database", made.Warnings)
-	}
-	if isMissing(before.SnapshotPath) {
-		t.Error("the snapshot of the other database was removed")
-	}
-}
-
 // TestFailedCreateLeavesNoFiles makes backups that fail for different reasons.
 func TestFailedCreateLeavesNoFiles(t *testing.T) {
 	t.Parallel()
@@ -192,7 +176,7 @@ func TestFailedCreateLeavesNoFiles(t *testing.T) {
 	for _, test := range []struct{ db, to, want string }{
 		{db, file, "creating backup dir " + file + ": "},
 		{file, to, "failed to open database: "},
-		{filepath.Join(dir, "nowhere", "m.db"), to, "failed to open database: "},
+		{filepath.Join(dir, "nowhere", "m.db"), to, "there is no database "},
 		{newDamagedDB(t), to, "damaged"},
 	} {
 		_, err := backup.Create(t.Context(), backup.CreateOptions{DB: test.db, Dir: test.to})

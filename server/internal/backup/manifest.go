@@ -14,7 +14,7 @@ type Manifest struct {
 	Snapshot  string `json:"snapshot"`   // file name
 	SHA256    string `json:"sha256"`     // lower-case hex
 	Bytes     int64  `json:"bytes"`      // file size
-	SourceDB  string `json:"source_db"`  // path of the database, as the user gave it
+	SourceDB  string `json:"source_db"`  // path of the database; relative only in manifests of earlier releases
 	Version   string `json:"version"`    // of the program
 	CreatedAt string `json:"created_at"` // RFC 3339
 }

@@ -20,7 +20,7 @@ import (
 
 // RestoreOptions configures Restore.
 type RestoreOptions struct {
-	From       string           // a snapshot, or a directory of which the newest snapshot is restored
+	From       string           // a snapshot, or a directory: see findSnapshot
 	DB         string           // path of the database
 	SkipVerify bool             // ignores the manifest; the database itself is always checked
 	Now        func() time.Time // default time.Now
@@ -46,7 +46,7 @@ func Restore(ctx context.Context, o RestoreOptions) (r RestoreResult, err error)
 	if err := checkDatabase(o.DB); err != nil {
 		return RestoreResult{}, err
 	}
-	from, err := findSnapshot(o.From)
+	from, err := findSnapshot(o.From, o.DB)
 	if err != nil {
 		return RestoreResult{}, err
 	}
@@ -107,8 +107,8 @@ func (u *InUseError) Error() string {
 
 func (u *InUseError) Unwrap() error { return u.Err }
 
-// findSnapshot returns a snapshot, or the newest snapshot of a directory.
-func findSnapshot(from string) (string, error) {
+// findSnapshot returns a snapshot, or the newest snapshot of a database in a directory.
+func findSnapshot(from, db string) (string, error) {
 	info, err := os.Stat(from)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -125,7 +125,7 @@ func findSnapshot(from string) (string, error) {
 	if len(names) == 0 {
 		return "", fmt.Errorf("no snapshots found in %s", from)
 	}
-	return join(from, names[0]), nil
+	return newestOf(db, from, names)
 }
 
 func manifestFor(snapshot string) (*Manifest, error) {

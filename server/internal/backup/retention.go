@@ -30,21 +30,21 @@ func listSnapshots(dir string) ([]string, error) {
 	return names, nil
 }
 
-// removeOld removes the oldest snapshots of a directory until keep are left. It always keeps the newest
-// backup, even if the clock went back. It ignores snapshots without a matching manifest, because Create did
+// removeOld removes the oldest snapshots of the database of the newest backup until keep are left. It always keeps
+// that backup, even if the clock went back. It ignores snapshots without a matching manifest, because Create did
 // not make them.
 func removeOld(work *workspace, dir, newest string, keep int) (removed []string, failed []error) {
 	names, err := listSnapshots(dir)
 	if err != nil {
 		return nil, []error{fmt.Errorf("looking for old snapshots: %w", err)}
 	}
+	own, _ := readSource(filepath.Join(dir, newest))
 	for _, name := range names {
 		if name == newest {
 			continue
 		}
 		path := filepath.Join(dir, name)
-		manifest, err := readManifest(manifestPath(path))
-		if err != nil || manifest.Snapshot != name {
+		if other, _ := readSource(path); !other.is(own) {
 			continue
 		}
 		if keep--; keep > 0 {

@@ -2,7 +2,6 @@ package sqlite
 
 import (
 	"context"
-	"crypto/rand"
 	"fmt"
 
 	"zombiezen.com/go/sqlite"
@@ -40,7 +39,10 @@ func checkNotEmpty(conn *sqlite.Conn) error {
 }
 
 func renameNode(conn *sqlite.Conn) error {
-	err := sqlitex.ExecuteTransient(conn, "UPDATE node SET id = ?, joined = 0", &sqlitex.ExecOptions{Args: []any{rand.Text()}})
+	former, err := queryNodeID(conn)
+	if err == nil {
+		err = sqlitex.ExecuteTransient(conn, "UPDATE node SET id = ?, joined = 0", &sqlitex.ExecOptions{Args: []any{restoredNodeID(former)}})
+	}
 	if err != nil {
 		return fmt.Errorf("naming the node: %w", err)
 	}
