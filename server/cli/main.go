@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -17,7 +16,6 @@ import (
 	"chaosctl/internal/cli/argorder"
 	"chaosctl/internal/cli/flagvalue"
 	"chaosctl/internal/cli/termtext"
-	"chaosctl/internal/input/textfile"
 	"chaosctl/server"
 	"chaosctl/server/internal/service"
 )
@@ -122,7 +120,7 @@ func newApp(commands []*cli.Command, stdin io.Reader, stdout, stderr io.Writer) 
 		Commands:        commands,
 		OnUsageError:    onUsageError,
 		ExitErrHandler:  func(*cli.Context, error) {}, // Main prints errors
-		Before:          func(c *cli.Context) error { return cmp.Or(checkVariables(), exportPassphrase(c)) },
+		Before:          func(c *cli.Context) error { return cmp.Or(checkVariables(), refusePassphrase(c)) },
 		Action: func(c *cli.Context) error {
 			if c.Bool("version") {
 				return printf(c, "ai-memory %s", version)
@@ -189,8 +187,8 @@ func globalFlags() []cli.Flag {
 		&cli.BoolFlag{Name: "json", Usage: "print results as JSON", DisableDefaultText: true},
 		&cli.StringFlag{Name: "agent-id", Usage: "act as the agent `ID`", EnvVars: []string{agentVariable}},
 		&cli.StringFlag{
-			Name:  "db-passphrase-file",
-			Usage: "set AI_MEMORY_DB_PASSPHRASE to the content of the file `PATH`; databases are not encrypted",
+			Name:  passphraseFlag,
+			Usage: "fail, because this program cannot encrypt a database with the passphrase in `PATH`",
 		},
 		&cli.BoolFlag{Name: "version", Aliases: []string{"V"}, Usage: "print the version", DisableDefaultText: true},
 	}
@@ -227,26 +225,6 @@ func findCommand(commands []*cli.Command, name string) *cli.Command {
 		if command.HasName(name) {
 			return command
 		}
-	}
-	return nil
-}
-
-// exportPassphrase sets an environment variable for child processes, as ai-memory 0.6.0 does.
-func exportPassphrase(c *cli.Context) error {
-	path := c.String("db-passphrase-file")
-	if path == "" {
-		return nil
-	}
-	text, err := textfile.Read(path, maxConfigBytes)
-	if err != nil {
-		return withCause("reading passphrase file "+path, err)
-	}
-	passphrase := strings.TrimRight(text, "\r\n")
-	if passphrase == "" {
-		return plainf("Error: passphrase file %s is empty", path)
-	}
-	if err := os.Setenv("AI_MEMORY_DB_PASSPHRASE", passphrase); err != nil {
-		return withCause("the passphrase in "+path+" cannot be an environment variable", err)
 	}
 	return nil
 }
