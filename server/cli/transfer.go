@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -39,13 +40,25 @@ func importMemories(c *cli.Context, db session) error {
 		if trusted {
 			note(c, "warning: --trust-source: agent_id from imported JSON was preserved as-is")
 		}
-		for _, e := range imported.Errors {
+		for _, e := range imported.Errors() {
 			note(c, "  %s", e)
 		}
 	}
-	return printResult(c, map[string]any{
-		"imported": imported.Imported, "restamped": imported.Restamped, "trusted_source": trusted, "errors": imported.Errors,
+	err = printResult(c, map[string]any{
+		"imported": imported.Imported, "restamped": imported.Restamped, "trusted_source": trusted, "errors": imported.Errors(),
 	}, "imported: %d (restamped agent_id on %d)", imported.Imported, imported.Restamped)
+	return cmp.Or(err, finishTransfer(c, imported.Report))
+}
+
+// finishTransfer lists the overwritten memories. It fails if memories or links were dropped, so that no script deletes their source.
+func finishTransfer(c *cli.Context, r transfer.Report) error {
+	for _, m := range r.Archived {
+		note(c, "  replaced %q in %s: the archive has the former version as %s", m.Title, m.Namespace, m.ID)
+	}
+	if dropped := r.Dropped(); dropped > 0 {
+		return fmt.Errorf("%d of the memories and links could not be stored; all others are stored", dropped)
+	}
+	return nil
 }
 
 func syncCommand() *cli.Command {
@@ -56,7 +69,7 @@ func syncCommand() *cli.Command {
 		Flags: []cli.Flag{
 			&cli.StringFlag{
 				Name: "direction", Aliases: []string{"d"}, Value: string(transfer.SyncMerge),
-				Usage: "`DIRECTION`: pull and push overwrite this or the other database, even with older memories; merge keeps the newer ones in both",
+				Usage: "`DIRECTION`: pull and push overwrite this or the other database, and archive its newer memories; merge keeps the newer ones in both",
 			},
 			trustFlag(),
 			dryRunFlag(),
@@ -87,7 +100,7 @@ func syncFile(c *cli.Context) error {
 		for _, refused := range result.Refused {
 			note(c, "  not taken: %s", refused)
 		}
-		return printSyncResult(c, options.Direction, result)
+		return cmp.Or(printSyncResult(c, options.Direction, result), finishTransfer(c, result.Report))
 	})
 }
 
@@ -154,19 +167,15 @@ func mine(c *cli.Context) error {
 		if err != nil {
 			return splitCause(err)
 		}
-		for _, e := range r.Errors {
+		for _, e := range r.Errors() {
 			note(c, "  %s", e)
 		}
-		for _, m := range r.Selected {
-			if m.IsCut {
-				note(c, "warning: only the first %d bytes of %q fit into a memory", len(m.Content), m.Title)
-			}
-		}
-		return printResult(c, map[string]any{
+		err = printResult(c, map[string]any{
 			"imported": r.Imported, "skipped": r.Skipped, "errors": r.Failed, "total_conversations": r.Found,
 			"namespace": r.Namespace, "tier": options.Tier,
 		}, "Imported %d memories from %d conversations (skipped: %d, errors: %d)\nNamespace: %s, Tier: %s",
 			r.Imported, r.Found, r.Skipped, r.Failed, r.Namespace, options.Tier)
+		return cmp.Or(err, finishTransfer(c, r.Report))
 	})
 }
 

@@ -48,6 +48,8 @@ func TestExportImport(t *testing.T) {
 	}
 }
 
+const oneDropped = "Error: 1 of the memories and links could not be stored; all others are stored\n"
+
 // TestImportInvalidMemory checks that an invalid memory is reported and does not stop the others.
 func TestImportInvalidMemory(t *testing.T) {
 	t.Parallel()
@@ -57,14 +59,15 @@ func TestImportInvalidMemory(t *testing.T) {
 	d := newTestDir(t)
 	got := d.runWithInput(t, text, "import", "--trust-source")
 	want := result{
-		out: "imported: 1 (restamped agent_id on 0)\n",
-		err: "warning: --trust-source: agent_id from imported JSON was preserved as-is\n  bad: title cannot be empty\n",
+		exit: 1,
+		out:  "imported: 1 (restamped agent_id on 0)\n",
+		err:  "warning: --trust-source: agent_id from imported JSON was preserved as-is\n  bad: title cannot be empty\n" + oneDropped,
 	}
 	if diff := cmp.Diff(want, got, cmp.AllowUnexported(result{})); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	const line = `{"errors":["bad: title cannot be empty"],"imported":1,"restamped":0,"trusted_source":false}` + "\n"
-	if got := d.runWithInput(t, text, "import", "--json"); got.exit != 0 || got.out != line || got.err != "" {
+	if got := d.runWithInput(t, text, "import", "--json"); got.exit != 1 || got.out != line || got.err != oneDropped {
 		t.Errorf("%+v", got)
 	}
 }
@@ -101,7 +104,8 @@ func TestMineErrors(t *testing.T) {
 		got.out != "Imported 0 memories from 0 conversations (skipped: 0, errors: 0)\nNamespace: claude-export, Tier: mid\n" {
 		t.Errorf("%+v", got)
 	}
-	if got := d.runJSON(t, "mine", d.writeFile(t, "bad.jsonl", good), "-f", "claude", "-n", "a namespace"); got["imported"] != 0.0 || got["errors"] != 1.0 {
+	if got := d.run(t, "mine", d.writeFile(t, "bad.jsonl", good), "-f", "claude", "-n", "a namespace"); got.exit != 1 ||
+		!strings.HasPrefix(got.out, "Imported 0 memories from 1 conversations (skipped: 0, errors: 1)") {
 		t.Errorf("invalid namespace: %v", got)
 	}
 }
@@ -149,11 +153,43 @@ func TestMineGovernedNamespace(t *testing.T) {
 	d := newTestDir(t)
 	d.importMemories(t, map[string]any{"id": "rules", "namespace": "gov", "metadata": map[string]any{"agent_id": "boss"}})
 	path := d.writeFile(t, "export.jsonl", `{"name":"one","chat_messages":[{"text":"a"},{"text":"b"},{"text":"c"}]}`+"\n")
-	for _, level := range []string{"owner", "approve"} {
+	for level, exit := range map[string]int{"owner": 1, "approve": 0} {
 		d.setPolicy(t, `{"write":"`+level+`","delete":"owner","promote":"owner","approver":"human"}`)
-		got := d.runJSON(t, "mine", path, "-f", "claude", "-n", "gov", "--agent-id", "bob")
-		if got["imported"] != 0.0 || got["skipped"] != 1.0 || got["errors"] != 0.0 {
+		got := d.run(t, "mine", path, "-f", "claude", "-n", "gov", "--agent-id", "bob")
+		if got.exit != exit || !strings.HasPrefix(got.out, "Imported 0 memories from 1 conversations (skipped: 1, errors: 0)") {
 			t.Errorf("write policy %s: %v, want one skipped", level, got)
+		}
+	}
+}
+
+func TestImportFailsAfterDrops(t *testing.T) {
+	t.Parallel()
+	for name, bad := range map[string]string{
+		"malformed":        `{"source_id":7}`,
+		"invalid relation": `{"source_id":"row-0","target_id":"row-1","relation":"likes"}`,
+		"missing memory":   `{"source_id":"row-0","target_id":"nowhere","relation":"related_to"}`,
+	} {
+		d := newTestDir(t)
+		d.importMemories(t, nil, nil)
+		got := d.runWithInput(t, `{"memories":[],"links":[`+bad+`,{"source_id":"row-0","target_id":"row-1","relation":"supersedes"}]}`, "import")
+		if got.exit != 1 || !strings.HasPrefix(got.err, "  link ") || !strings.HasSuffix(got.err, oneDropped) {
+			t.Errorf("%s: %+v", name, got)
+		}
+		if links := d.runJSON(t, "get", "row-0")["links"].([]any); len(links) != 1 {
+			t.Errorf("%s: links %v, want the valid one", name, links)
+		}
+	}
+}
+
+func TestLongConversation(t *testing.T) {
+	t.Parallel()
+	d := newTestDir(t)
+	messages := strings.Repeat(`{"text":"`+strings.Repeat("word ", 5000)+`"},`, 5)
+	path := d.writeFile(t, "export.jsonl", `{"name":"long","chat_messages":[`+messages+`{"text":"farewell"}]}`)
+	for range 2 {
+		d.runJSON(t, "mine", path, "-f", "claude")
+		if found := titles(t, d.runJSON(t, "search", "farewell"), "results"); d.count(t) != 3 || !cmp.Equal(found, []string{"long [part 3]"}) {
+			t.Errorf("%v memories, and the last message is in %q", d.count(t), found)
 		}
 	}
 }

@@ -1,5 +1,7 @@
 package contract
 
+import "fmt"
+
 // cliDeviations returns functions that turn a recorded step into the wanted one, for each step from which ai-memory
 // deviates on purpose. docs/server/compatibility.md has the reasons.
 func cliDeviations() map[string]func(s *cliStep) {
@@ -20,7 +22,22 @@ func cliDeviations() map[string]func(s *cliStep) {
 	firstHasWeekExpiry := func(s *cliStep) {
 		stdout(s)["memories"].([]any)[0].(map[string]any)["expires_at"] = "<ts+168h>"
 	}
+	dropping := func(errors ...any) func(*cliStep) { // an import fails after it has dropped something
+		return func(s *cliStep) {
+			errors := append(stdout(s)["errors"].([]any), errors...)
+			s.Exit, stdout(s)["errors"] = new(1), errors
+			s.Stderr = fmt.Sprintf("Error: %d of the memories and links could not be stored; all others are stored", len(errors))
+		}
+	}
 	return map[string]func(s *cliStep){
+		"export-import/seed":              dropping("link from e1 to zz: there is no memory zz"),
+		"export-import/invalid-rows":      dropping(),
+		"export-import/id-reuse":          dropping(),
+		"export-import/bad-links-dropped": dropping("link 1: it must be an object with the strings source_id, target_id and relation"),
+		"globals/passphrase-ignored": func(s *cliStep) {
+			s.Exit, s.Stdout, s.OneLine = new(1), []any{}, false
+			s.Stderr = "Error: this program cannot encrypt a database: remove --db-passphrase-file, and keep the database on an encrypted file system"
+		},
 		"update/all-fields":             withField("expires_at", nil), // long memories do not expire
 		"update/lower-tier-ignored":     withField("expires_at", nil), // long memories do not expire
 		"recall/touched":                weekExpiry,                   // a touch does not shorten the expiry

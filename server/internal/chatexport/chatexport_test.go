@@ -236,7 +236,7 @@ func TestMemoryFields(t *testing.T) {
 		"long title":                        {chatexport.Conversation{Title: "x" + long, Messages: []message{{"u", "a"}}}, "x" + strings.Repeat("é", 49), "[u]: a\n", 0},
 		"control characters":                {chatexport.Conversation{Title: "a\tb\r\x00c", Messages: []message{{"u\x1b", "a\r\n\x85b\xff\t"}}}, "a\tbc", "[u]: a\nb\t\n", 0},
 		"long content": {
-			chatexport.Conversation{Title: "t", Messages: []message{{"u", strings.Repeat("é", 40_000)}, {"u", "not any more"}}}, "t", "[u]: éé", 65_535,
+			chatexport.Conversation{Title: "t", Messages: []message{{"u", strings.Repeat("é", 40_000)}, {"u", "more"}}}, "t", "[u]: éé", 80_016,
 		},
 	} {
 		title, content := test.of.MemoryTitle(), test.of.MemoryContent()
@@ -246,7 +246,7 @@ func TestMemoryFields(t *testing.T) {
 		if title != test.title || !strings.HasPrefix(content, test.prefix) || len(content) != test.size {
 			t.Errorf("%s: got %q, %d bytes %.40q, want %q, %d bytes %q", name, title, len(content), content, test.title, test.size, test.prefix)
 		}
-		if err := validate(title, content); err != nil {
+		if err := validate(title, memory.SplitContent(content)[0]); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -37,11 +37,8 @@ func (c *Conversation) addMessage(role, text string) {
 	c.Messages = append(c.Messages, Message{role, text})
 }
 
-// Limits of the memory made from a conversation, in bytes.
-const (
-	maxTitle   = 100
-	maxContent = 65_536
-)
+// maxTitle limits the title of the memory made from a conversation, in bytes.
+const maxTitle = 100
 
 // MemoryTitle returns the title on one line. Without a title it uses the first message of the user, or else the
 // first message.
@@ -54,31 +51,13 @@ func (c Conversation) MemoryTitle() string {
 	return memory.TruncateBytes(strings.ReplaceAll(title, "\n", " "), maxTitle)
 }
 
-// MemoryContent returns the messages as text, cut to the size limit of a memory.
+// MemoryContent returns the messages as text, which may be too long for one memory.
 func (c Conversation) MemoryContent() string {
 	var b strings.Builder
 	for _, m := range c.Messages {
-		b.WriteString(m.line())
-		if b.Len() >= maxContent {
-			break
-		}
+		b.WriteString("[" + memory.Sanitize(m.Role) + "]: " + memory.Sanitize(m.Text) + "\n")
 	}
-	return strings.Clone(memory.TruncateBytes(b.String(), maxContent)) // frees the builder's spare capacity
-}
-
-func (m Message) line() string {
-	return "[" + memory.Sanitize(m.Role) + "]: " + memory.Sanitize(m.Text) + "\n"
-}
-
-// IsCut reports whether MemoryContent lacks a part of the messages.
-func (c Conversation) IsCut() bool {
-	size := 0
-	for _, m := range c.Messages {
-		if size += len(m.line()); size > maxContent {
-			return true
-		}
-	}
-	return false
+	return b.String()
 }
 
 // MemoryTime returns the creation time, or now if it is unknown.

@@ -23,7 +23,7 @@ func fuzzFormat(f *testing.F, format chatexport.Format, seeds ...string) {
 			return
 		}
 		for _, c := range found {
-			if err := validate(c.MemoryTitle(), c.MemoryContent()); err != nil || len(c.Messages) == 0 {
+			if err := validate(c.MemoryTitle(), memory.SplitContent(c.MemoryContent())[0]); err != nil || len(c.Messages) == 0 {
 				t.Errorf("%v of %d messages: %+v", err, len(c.Messages), c)
 			}
 			if c.CreatedAt != "" && format != chatexport.Claude {

@@ -120,7 +120,7 @@ type QueuedError struct{ PendingID string }
 
 func (e *QueuedError) Error() string { return "queued for approval: pending_id=" + e.PendingID }
 
-// BatchError means that one memory of a batch was not stored.
+// BatchError means that one memory or link of a batch was not stored.
 type BatchError struct {
 	Label string // title or ID of the memory
 	Err   error  // *DeniedError, *QueuedError or a validation error

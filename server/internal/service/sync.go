@@ -201,16 +201,19 @@ func (s *Service) MergeLegacy(ctx context.Context, memories []memory.Memory) (ch
 	return changed, refused, err
 }
 
+// ErrDeleted means that a merge has not taken a memory, because it was deleted here.
+var ErrDeleted = store.ErrDeleted
+
 // MergeMemories merges memories of another database in one transaction. The newer version of a memory wins, and memories
-// that were deleted here stay deleted. It returns an error text for each refused memory; each starts with the ID.
-func (s *Service) MergeMemories(ctx context.Context, memories []memory.Memory) (refused []string, err error) {
+// that were deleted here stay deleted. It returns an error for each refused memory, which is ErrDeleted for those.
+func (s *Service) MergeMemories(ctx context.Context, memories []memory.Memory) (refused []*BatchError, err error) {
 	merged, err := s.mergeLegacy(ctx, memories, nil)
 	if err != nil {
 		return nil, fmt.Errorf("merge %d memories: %w", len(memories), err)
 	}
 	for _, m := range merged {
 		if m.err != nil {
-			refused = append(refused, fmt.Sprintf("%s: %v", m.id, m.err))
+			refused = append(refused, &BatchError{m.id, m.err})
 		}
 	}
 	return refused, nil

@@ -3,6 +3,7 @@ package transfer
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	"chaosctl/server/internal/memory"
@@ -14,9 +15,10 @@ type batchImporter struct {
 	to      *service.Service
 	agentID string
 
-	batch    []memory.Memory
-	imported int
-	errs     []*service.BatchError // one per rejected memory
+	batch     []memory.Memory
+	imported  int
+	mergedIDs map[string]string // see service.ImportResult
+	report    Report
 }
 
 func (b *batchImporter) add(ctx context.Context, m memory.Memory) error {
@@ -39,7 +41,11 @@ func (b *batchImporter) flush(ctx context.Context) error {
 	}
 	b.batch = b.batch[:0]
 	b.imported += result.Count
-	b.errs = append(b.errs, result.Errors...)
+	b.report.add(Report{Refused: result.Errors, Archived: result.Archived})
+	if b.mergedIDs == nil {
+		b.mergedIDs = map[string]string{}
+	}
+	maps.Copy(b.mergedIDs, result.MergedIDs)
 	return nil
 }
 
@@ -49,17 +55,11 @@ func (b *batchImporter) finish(ctx context.Context, links []memory.Link) error {
 		return err
 	}
 	for chunk := range slices.Chunk(links, service.MaxBulk) {
-		if _, err := b.to.Import(ctx, service.ImportRequest{Links: chunk, Caller: b.agentID}); err != nil {
+		result, err := b.to.Import(ctx, service.ImportRequest{Links: chunk, Caller: b.agentID, MergedIDs: b.mergedIDs})
+		if err != nil {
 			return fmt.Errorf("imported %d memories, but not all links between them: %w", b.imported, err)
 		}
+		b.report.add(Report{Refused: result.Errors})
 	}
 	return nil
-}
-
-func (b *batchImporter) errorTexts() []string {
-	texts := make([]string, len(b.errs))
-	for i, err := range b.errs {
-		texts[i] = err.Error()
-	}
-	return texts
 }

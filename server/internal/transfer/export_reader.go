@@ -13,31 +13,31 @@ import (
 )
 
 // readExport calls a function for each memory of an export and returns the links. It checks the syntax only, and an error
-// can follow after some memories. One malformed link drops all links.
-func readExport(from io.Reader, each func(memory.Memory) error) ([]memory.Link, error) {
+// can follow after some memories.
+func readExport(from io.Reader, each func(memory.Memory) error) (exportedLinks, error) {
 	r := exportReader{in: jsontext.NewDecoder(textfile.NewReader(from), maxValueBytes), each: each}
 	start, err := r.token()
 	if err != nil {
-		return nil, err
+		return exportedLinks{}, err
 	}
 	if start != json.Delim('{') {
-		return nil, errNoMemories
+		return exportedLinks{}, errNoMemories
 	}
 	for r.in.More() {
 		if err := r.readField(); err != nil {
-			return nil, err
+			return exportedLinks{}, err
 		}
 	}
 	if _, err := r.token(); err != nil {
-		return nil, err
+		return exportedLinks{}, err
 	}
 	switch _, err := r.in.Token(); {
 	case err == nil:
-		return nil, errors.New("unexpected data after the export")
+		return exportedLinks{}, errors.New("unexpected data after the export")
 	case !errors.Is(err, io.EOF):
-		return nil, syntaxError(err)
+		return exportedLinks{}, syntaxError(err)
 	case !r.hasMemories:
-		return nil, errNoMemories
+		return exportedLinks{}, errNoMemories
 	}
 	return r.links, nil
 }
@@ -58,7 +58,7 @@ type exportReader struct {
 	in          *jsontext.Decoder
 	each        func(memory.Memory) error
 	hasMemories bool
-	links       []memory.Link
+	links       exportedLinks
 }
 
 func (r *exportReader) token() (json.Token, error) {
@@ -86,7 +86,7 @@ func (r *exportReader) readField() error {
 		return syntaxError(err)
 	}
 	if key == "links" {
-		r.links = parseLinks(value)
+		r.links.add(value)
 	}
 	return nil
 }
@@ -178,25 +178,4 @@ func parseMemory(text json.RawMessage) (memory.Memory, error) {
 		m.Metadata = jsontext.QuoteHugeNumbers(metadata)
 	}
 	return m, nil
-}
-
-// parseLinks returns nil if any link is malformed.
-func parseLinks(text json.RawMessage) []memory.Link {
-	var parsed []struct {
-		SourceID  *string `json:"source_id"`
-		TargetID  *string `json:"target_id"`
-		Relation  *string `json:"relation"`
-		CreatedAt *string `json:"created_at"`
-	}
-	if json.Unmarshal(text, &parsed) != nil {
-		return nil
-	}
-	links := make([]memory.Link, len(parsed))
-	for i, l := range parsed {
-		if l.SourceID == nil || l.TargetID == nil || l.Relation == nil || l.CreatedAt == nil {
-			return nil
-		}
-		links[i] = memory.Link{SourceID: *l.SourceID, TargetID: *l.TargetID, Relation: *l.Relation, CreatedAt: *l.CreatedAt}
-	}
-	return links
 }

@@ -20,7 +20,7 @@ func memoryJSON(old, changed string) string {
 	return strings.Replace(text, old, changed, 1)
 }
 
-func readAll(text string) (rows []memory.Memory, links []memory.Link, err error) {
+func readAll(text string) (rows []memory.Memory, links exportedLinks, err error) {
 	links, err = readExport(strings.NewReader(text), func(m memory.Memory) error { rows = append(rows, m); return nil })
 	return rows, links, err
 }
@@ -44,12 +44,16 @@ func TestReadExport(t *testing.T) {
 	if diff := cmp.Diff([]memory.Memory{first, second}, rows); diff != "" {
 		t.Errorf("memories (-want +got):\n%s", diff)
 	}
-	if diff := cmp.Diff([]memory.Link{{SourceID: "i", TargetID: "j", Relation: "supersedes", CreatedAt: "x"}}, links); diff != "" {
+	if diff := cmp.Diff([]memory.Link{{SourceID: "i", TargetID: "j", Relation: "supersedes", CreatedAt: "x"}}, links.valid); diff != "" {
 		t.Errorf("links (-want +got):\n%s", diff)
 	}
-	for _, malformed := range []string{`null`, `{}`, `7`, `[7]`, `[{"source_id":"i"}]`, `[{"source_id":"i","target_id":"j","relation":null,"created_at":"x"}]`} {
-		if _, links, err := readAll(`{"memories":[],"links":` + malformed + `}`); len(links) != 0 || err != nil {
-			t.Errorf("links %s: %v, %v, want none", malformed, links, err)
+	const good = `{"source_id":"i","target_id":"j","relation":"supersedes"}`
+	for text, want := range map[string][2]int{ // valid and malformed links
+		`null`: {0, 0}, `{}`: {0, 1}, `7`: {0, 1}, `[7,null,` + good + `]`: {1, 2}, `[` + good + `,{"source_id":"i"}]`: {1, 1},
+		`[{"source_id":"i","target_id":"j","relation":null,"created_at":"x"}]`: {0, 1},
+	} {
+		if _, links, err := readAll(`{"memories":[],"links":` + text + `}`); [2]int{len(links.valid), len(links.malformed)} != want || err != nil {
+			t.Errorf("links %s: %v, %v, want %v", text, links, err, want)
 		}
 	}
 }

@@ -22,12 +22,12 @@ type ImportOptions struct {
 // ImportResult counts imported memories.
 type ImportResult struct {
 	Imported  int
-	Restamped int      // memories whose agent id was replaced
-	Errors    []string // one per rejected memory, starting with its id
+	Restamped int // memories whose agent id was replaced
+	Report
 }
 
-// Import imports what WriteExport wrote. A malformed export is an error, and nothing of it is imported. Memories that
-// break a rule are listed in the result.
+// Import imports what WriteExport wrote. A malformed export is an error, and nothing of it is imported. Memories and
+// links that break a rule are listed in the result.
 func Import(ctx context.Context, to *service.Service, from io.Reader, o ImportOptions) (result ImportResult, err error) {
 	if err := memory.ValidateAgentID(o.AgentID); err != nil {
 		return result, err
@@ -52,9 +52,10 @@ func Import(ctx context.Context, to *service.Service, from io.Reader, o ImportOp
 		return importer.add(ctx, m)
 	})
 	if err == nil {
-		err = importer.finish(ctx, links)
+		err = importer.finish(ctx, links.valid)
 	}
-	result.Imported, result.Errors = importer.imported, importer.errorTexts()
+	result.Imported, result.Report = importer.imported, importer.report
+	result.add(Report{Refused: links.malformed})
 	return result, err
 }
 
@@ -72,7 +73,7 @@ func replaceAgent(m *memory.Memory, agentID string) bool {
 	}
 	keys["agent_id"] = quoted(agentID)
 	if previous != "" {
-		keys["imported_from_agent_id"] = quoted(previous)
+		keys[memory.KeyImportedFrom] = quoted(previous)
 	}
 	metadata, err := json.Marshal(keys)
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"chaosctl/server/internal/chatexport"
@@ -32,19 +33,18 @@ type ConversationResult struct {
 	Imported  int
 	Skipped   int // denied by a policy, or waiting for approval
 	Failed    int
-	Errors    []string // why conversations were skipped or have failed
+	Report
 }
 
-// ConversationMemory is a conversation in the form of a memory.
+// ConversationMemory is a conversation in the form of a memory, or a part of a conversation that is too long for one.
 type ConversationMemory struct {
 	Title     string
 	Content   string
 	Messages  int
 	Source    string
-	IsCut     bool // the conversation is longer than a memory may be
 	createdAt string
 	hasTime   bool   // createdAt is from the export
-	opening   string // the content of the first message
+	opening   string // the start of Content, which later messages do not change
 }
 
 // PreviewConversations reads a chat export without storing anything.
@@ -64,10 +64,20 @@ func PreviewConversations(ctx context.Context, to *service.Service, o Conversati
 			return
 		}
 		_, timeErr := memory.ParseTime(c.CreatedAt)
-		result.Selected = append(result.Selected, ConversationMemory{
-			Title: c.MemoryTitle(), Content: c.MemoryContent(), Messages: len(c.Messages), Source: format.Source(), IsCut: c.IsCut(),
-			createdAt: c.MemoryTime(now), hasTime: timeErr == nil, opening: chatexport.Conversation{Messages: c.Messages[:1]}.MemoryContent(),
-		})
+		for i, part := range memory.SplitContent(c.MemoryContent()) {
+			m := ConversationMemory{
+				Title: c.MemoryTitle(), Content: part, Messages: len(c.Messages), Source: format.Source(),
+				createdAt: c.MemoryTime(now), hasTime: timeErr == nil,
+			}
+			if i == 0 {
+				first := chatexport.Conversation{Messages: c.Messages[:1]}.MemoryContent()
+				m.opening = part[:min(len(part), len(first))]
+			} else {
+				m.Title += fmt.Sprintf(" [part %d]", i+1)
+				m.opening, _, _ = strings.Cut(part, "\n")
+			}
+			result.Selected = append(result.Selected, m)
+		}
 	})
 	if err == nil {
 		err = assignTitles(ctx, to, result.Namespace, result.Selected)
@@ -105,8 +115,8 @@ func ImportConversations(ctx context.Context, to *service.Service, o Conversatio
 		}
 	}
 	err = importer.finish(ctx, nil)
-	result.Imported, result.Errors = importer.imported, importer.errorTexts()
-	for _, e := range importer.errs {
+	result.Imported, result.Report = importer.imported, importer.report
+	for _, e := range result.Refused {
 		_, denied := errors.AsType[*service.DeniedError](e)
 		_, queued := errors.AsType[*service.QueuedError](e)
 		if denied || queued {

@@ -109,8 +109,8 @@ func TestImportInBatches(t *testing.T) {
 		{SourceID: memories[1].ID, TargetID: "missing", Relation: "related_to", CreatedAt: "x"},
 	}
 	result := importText(t, database, exportText(t, memories, links...))
-	if diff := cmp.Diff(transfer.ImportResult{Imported: 2500, Errors: []string{}}, result); diff != "" {
-		t.Fatalf("(-want +got):\n%s", diff)
+	if want := []string{"link from row-000001 to missing: there is no memory missing"}; result.Imported != 2500 || !slices.Equal(result.Errors(), want) {
+		t.Fatalf("imported %d, errors %q", result.Imported, result.Errors())
 	}
 	exported, text := exportAll(t, database)
 	if len(exported.Memories) != 2500 || exported.Count != 2500 || len(exported.Links) != 2 {
@@ -223,9 +223,8 @@ func TestImportReplacesAgents(t *testing.T) {
 		withMetadata("4", "", `{"agent_id":"bob"}`),
 	})
 	result, err := transfer.Import(t.Context(), database, strings.NewReader(text), transfer.ImportOptions{AgentID: "bob"})
-	want := transfer.ImportResult{Imported: 3, Restamped: 1, Errors: []string{"4: content cannot be empty"}}
-	if diff := cmp.Diff(want, result); diff != "" || err != nil {
-		t.Errorf("%v (-want +got):\n%s", err, diff)
+	if result.Imported != 3 || result.Restamped != 1 || !slices.Equal(result.Errors(), []string{"4: content cannot be empty"}) || err != nil {
+		t.Errorf("%+v, %v", result, err)
 	}
 	exported, _ := exportAll(t, database)
 	got := map[string]string{}

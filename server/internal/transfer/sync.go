@@ -37,9 +37,7 @@ type SyncOptions struct {
 // SyncResult counts the memories offered to each side, including those that changed nothing.
 type SyncResult struct {
 	Pulled, Pushed int
-	// Refused has one line per memory that a side did not accept, starting with its id. The memory breaks a rule, a
-	// policy forbids it, or a merge found it deleted.
-	Refused []string
+	Report         // of both sides
 }
 
 // Sync copies memories between two databases. It does not copy deletions. A merge never restores a deleted memory.
@@ -61,7 +59,8 @@ func Sync(ctx context.Context, local, remote *service.Service, o SyncOptions) (r
 	if o.Direction != SyncPush {
 		w := syncWriter{importer: batchImporter{to: local, agentID: o.AgentID}, onlyNewer: onlyNewer, replaceAgents: !o.TrustSource}
 		err := w.copy(ctx, fromRemote)
-		result.Pulled, result.Refused = w.offered, w.refused
+		result.Pulled = w.offered
+		result.add(w.importer.report)
 		if err != nil {
 			return result, fmt.Errorf("pull: %w", err)
 		}
@@ -69,7 +68,8 @@ func Sync(ctx context.Context, local, remote *service.Service, o SyncOptions) (r
 	if o.Direction != SyncPull {
 		w := syncWriter{importer: batchImporter{to: remote, agentID: o.AgentID}, onlyNewer: onlyNewer}
 		err := w.copy(ctx, fromLocal)
-		result.Pushed, result.Refused = w.offered, append(result.Refused, w.refused...)
+		result.Pushed = w.offered
+		result.add(w.importer.report)
 		if err != nil {
 			return result, fmt.Errorf("push: %w", err)
 		}
@@ -85,7 +85,6 @@ type syncWriter struct {
 
 	offered int
 	newer   []memory.Memory // the next batch to merge
-	refused []string
 }
 
 func (w *syncWriter) copy(ctx context.Context, export *service.Export) error {
@@ -106,13 +105,21 @@ func (w *syncWriter) copy(ctx context.Context, export *service.Export) error {
 	if err != nil {
 		return err
 	}
+	isDeleted := map[string]bool{}
+	for _, refused := range w.importer.report.Refused {
+		isDeleted[refused.Label] = errors.Is(refused, service.ErrDeleted)
+	}
 	var links []memory.Link
-	if err := export.EachLink(ctx, func(l memory.Link) error { links = append(links, l); return nil }); err != nil {
+	err = export.EachLink(ctx, func(l memory.Link) error {
+		if !isDeleted[l.SourceID] && !isDeleted[l.TargetID] {
+			links = append(links, l)
+		}
+		return nil
+	})
+	if err != nil {
 		return err
 	}
-	err = w.importer.finish(ctx, links)
-	w.refused = append(w.refused, w.importer.errorTexts()...)
-	return err
+	return w.importer.finish(ctx, links)
 }
 
 func (w *syncWriter) merge(ctx context.Context, m memory.Memory) error {
@@ -132,7 +139,8 @@ func (w *syncWriter) flush(ctx context.Context) error {
 		return nil
 	}
 	refused, err := w.importer.to.MergeMemories(ctx, w.newer)
-	w.newer, w.refused = w.newer[:0], append(w.refused, refused...)
+	w.newer = w.newer[:0]
+	w.importer.report.add(Report{Refused: refused})
 	return err
 }
 

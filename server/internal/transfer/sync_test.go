@@ -88,8 +88,11 @@ func TestSync(t *testing.T) {
 				t.Errorf("the preview changed something (-want +got):\n%s", diff)
 			}
 			result, err := transfer.Sync(t.Context(), local, remote, transfer.SyncOptions{AgentID: "bob", Direction: direction})
-			if diff := cmp.Diff(want.result, result); diff != "" || err != nil {
-				t.Errorf("%v (-want +got):\n%s", err, diff)
+			if result.Pulled != want.result.Pulled || result.Pushed != want.result.Pushed || result.Refused != nil || err != nil {
+				t.Errorf("got %+v, %v, want %+v", result, err, want.result)
+			}
+			if isOverwriting := direction != transfer.SyncMerge; (len(result.Archived) == 1) != isOverwriting {
+				t.Errorf("archived: %+v", result.Archived)
 			}
 			if diff := cmp.Diff([]map[string]string{want.local, want.remote}, []map[string]string{contents(t, local), contents(t, remote)}); diff != "" {
 				t.Errorf("local, remote (-want +got):\n%s", diff)
@@ -147,12 +150,9 @@ func TestMergeKeepsDeletions(t *testing.T) {
 	}
 	for range 2 {
 		result, err := transfer.Sync(t.Context(), local, remote, merge)
-		slices.Sort(result.Refused)
-		want := transfer.SyncResult{Pulled: 4, Pushed: 2, Refused: []string{
-			"a: the memory was deleted", "d: the memory was deleted",
-		}}
-		if diff := cmp.Diff(want, result); diff != "" || err != nil {
-			t.Errorf("%v (-want +got):\n%s", err, diff)
+		refused, want := slices.Sorted(slices.Values(result.Errors())), []string{"a: the memory was deleted", "d: the memory was deleted"}
+		if result.Pulled != 4 || result.Pushed != 2 || !slices.Equal(refused, want) || result.Dropped() != 0 || err != nil {
+			t.Errorf("%+v, %v", result, err)
 		}
 		if diff := cmp.Diff(map[string]string{"b": "local newer", "c": "local only"}, contents(t, local)); diff != "" {
 			t.Errorf("local (-want +got):\n%s", diff)
@@ -188,7 +188,7 @@ func TestSyncReportsConflicts(t *testing.T) {
 		transfer.SyncMerge: "row-000001: the id belongs to a memory with another title or namespace",
 	} {
 		result, err := transfer.Sync(t.Context(), local, remote, transfer.SyncOptions{AgentID: "bob", Direction: direction})
-		if err != nil || !slices.Equal(result.Refused, []string{want}) {
+		if err != nil || !slices.Equal(result.Errors(), []string{want}) || result.Dropped() != 1 {
 			t.Errorf("%s: %+v, %v, want %q", direction, result, err, want)
 		}
 	}

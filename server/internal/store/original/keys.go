@@ -40,7 +40,7 @@ func defineFunctions(conn *sqlite.Conn) error {
 			return sqlite.TextValue(partID(args[0].Text(), int(args[1].Int64())))
 		},
 		"count_parts": func(args []sqlite.Value) sqlite.Value {
-			return sqlite.IntegerValue(int64(len(splitContent(validContent(args[0].Text())))))
+			return sqlite.IntegerValue(int64(len(memory.SplitContent(validContent(args[0].Text())))))
 		},
 	} {
 		err := conn.CreateFunction(name, &sqlite.FunctionImpl{

@@ -3,8 +3,6 @@ package original
 import (
 	"encoding/json"
 	"fmt"
-	"strings"
-	"unicode/utf8"
 
 	"github.com/google/uuid"
 
@@ -21,26 +19,9 @@ const (
 	keyPartOf = "part_of" // the id of the first one
 )
 
-// splitContent splits a content at the ends of lines, if possible. All parts together are the content.
-func splitContent(content string) (parts []string) {
-	for len(content) > memory.MaxContent {
-		end := strings.LastIndexByte(content[:memory.MaxContent], '\n') + 1
-		if strings.TrimSpace(content[:end]) == "" {
-			for end = memory.MaxContent; !utf8.RuneStart(content[end]); {
-				end--
-			}
-		}
-		parts, content = append(parts, content[:end]), content[end:]
-	}
-	if len(parts) > 0 && strings.TrimSpace(content) == "" {
-		return parts
-	}
-	return append(parts, content)
-}
-
 // takePart returns a part of a memory. The number of the first one is 0.
 func takePart(m memory.Memory, number int) memory.Memory {
-	parts := splitContent(m.Content)
+	parts := memory.SplitContent(m.Content)
 	if len(parts) == 1 {
 		return m
 	}

@@ -1,0 +1,60 @@
+package transfer_test
+
+import (
+	"encoding/json"
+	"testing"
+
+	"chaosctl/server/internal/memory"
+)
+
+func TestImportArchivesNewerMemory(t *testing.T) {
+	t.Parallel()
+	const before, now, after = "2024-01-01T00:00:00Z", "2024-01-02T00:00:00Z", "2024-01-03T00:00:00Z"
+	for name, test := range map[string]struct {
+		id, content, updatedAt, metadata string
+		isArchived                       bool
+	}{
+		"older":                   {"a", "other", before, `{}`, true},
+		"older and longer":        {"a", "text and more", before, `{}`, true},
+		"older metadata":          {"a", "text", before, `{"k":1}`, true},
+		"same time":               {"a", "other", now, `{}`, true},
+		"another memory":          {"b", "other", after, `{}`, true},
+		"equal but for its agent": {"a", "text", now, `{"agent_id":"bob","imported_from_agent_id":"ann"}`, false},
+		"later version":           {"a", "other", after, `{}`, false},
+		"continued":               {"b", "text and more", after, `{}`, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			db, existing := openDatabase(t), newMemory("a", "text", now)
+			importText(t, db, exportText(t, []memory.Memory{existing}))
+			imported := newMemory(test.id, test.content, test.updatedAt)
+			imported.Title, imported.Metadata = existing.Title, json.RawMessage(test.metadata)
+			result := importText(t, db, exportText(t, []memory.Memory{imported}))
+			archive, err := db.ListArchive(t.Context(), nil, 10, 0)
+			if err != nil || len(archive) != len(result.Archived) || (len(archive) == 1) != test.isArchived {
+				t.Fatalf("archive %+v, result %+v, %v", archive, result, err)
+			}
+			if !test.isArchived {
+				return
+			}
+			if _, err := db.Delete(t.Context(), "a", "bob"); err != nil {
+				t.Fatal(err)
+			}
+			if restored, err := db.Restore(t.Context(), result.Archived[0].ID, "bob"); err != nil || restored.Memory.Content != "text" {
+				t.Errorf("restored %+v, %v", restored, err)
+			}
+		})
+	}
+}
+
+func TestLinksFollowMergedMemory(t *testing.T) {
+	t.Parallel()
+	db, memories := openDatabase(t), newMemories(2)
+	existing := memories[0]
+	existing.ID = "existing"
+	importText(t, db, exportText(t, []memory.Memory{existing}))
+	result := importText(t, db, exportText(t, memories, memory.Link{SourceID: memories[0].ID, TargetID: memories[1].ID, Relation: "supersedes"}))
+	if exported, _ := exportAll(t, db); result.Dropped() != 0 || len(exported.Links) != 1 || exported.Links[0].SourceID != existing.ID {
+		t.Errorf("links %+v, errors %q", exported.Links, result.Errors())
+	}
+}
