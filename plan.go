@@ -87,7 +87,7 @@ func (r Registry) Plan(ctx context.Context, c Campaign) (*Plan, error) {
 // Open returns the plan of a stored campaign. Running it resumes the campaign. Its plug-ins must be unchanged, or be in one of
 // the given folders.
 func (r Registry) Open(dir string, plugins ...string) (*Plan, error) {
-	return newPlan(campaign.Open(runner.Registry(r), dir, plugins...))
+	return newPlan(campaign.Open(runner.Registry(r), dir, campaign.Request{Plugins: plugins}))
 }
 
 func newPlan(p *campaign.Plan, err error) (*Plan, error) {

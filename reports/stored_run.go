@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"chaosctl/internal/input/faultexpr"
+	"chaosctl/internal/input/secret"
 	"chaosctl/internal/input/textfile"
 	"chaosctl/metrics"
 )
@@ -142,7 +143,7 @@ func (r *StoredRun) readFacts() error {
 		if err := json.Unmarshal(s.Config, &config); err != nil {
 			return fmt.Errorf("read the settings of %s: %w", r.Path, err)
 		}
-		r.Facts.Config = s.Config
+		r.Facts.Config = secret.PublicStored(s.Config)
 		r.Facts.Service = metrics.Service{Name: cmp.Or(config.System, unnamedSystem), Version: config.Version}
 	}
 	if r.recordedID = cmp.Or(string(s.CampaignID), config.ID); r.recordedID != "" {

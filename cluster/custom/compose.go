@@ -84,7 +84,7 @@ func composeValues(d *Definition, set map[string]string) map[string]string {
 			}
 		}
 		if s.Secret {
-			value = compose.Placeholder(s.Name)
+			value = secret.Placeholder(s.Name)
 		}
 		values[s.Name], values[strings.ToUpper(s.Name)] = value, value
 	}
@@ -93,7 +93,7 @@ func composeValues(d *Definition, set map[string]string) map[string]string {
 
 // revealSecrets gives the containers of a copied definition the values of its secret vars.
 func revealSecrets(d *Definition) {
-	secrets := map[string]string{}
+	secrets := secret.Values{}
 	for name, v := range d.Vars {
 		if v.Secret && v.Default != nil {
 			secrets[name] = v.value()

@@ -89,6 +89,8 @@ type Campaign struct {
 	// SecretSources are stored in the place of Secrets, which are the settings of the system that Set leaves out.
 	SecretSources secret.Sources `json:"secrets,omitempty"`
 	Secrets       secret.Values  `json:"-"`
+	// CredentialSources name the placeholders in the settings of Plan.Public. A campaign runs only once they are filled.
+	CredentialSources secret.Sources `json:"credentials,omitempty"`
 
 	copies    map[string]string // the files that a worker has received, by their paths on the coordinator
 	isChecked bool              // the parent process has tried the workloads, which costs as much as planning all their operations

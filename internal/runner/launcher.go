@@ -45,7 +45,10 @@ type ChildLauncher struct {
 // Launch implements Launcher.
 func (l ChildLauncher) Launch(ctx context.Context, s Shard, stop <-chan struct{}) (<-chan event.Event, error) {
 	o := child.Options{Executable: l.Executable, Program: ShardProgram, Sandboxed: l.Sandboxed, Stop: stop, Heal: l.Heal, Janitors: s.Janitors}
-	o.Secrets, o.Unredacted = s.Campaign.Secrets, []string{s.workDir()}
+	o.Secrets = s.Campaign.Secrets
+	if s.Campaign.HasSecrets() { // even if this process is killed
+		o.Temporary = []string{s.workDir()}
+	}
 	if s.Purpose != metrics.ForTrial {
 		s.DataFolder = l.DataFolder
 	}

@@ -3,6 +3,7 @@ package runner
 import (
 	"errors"
 	"maps"
+	"slices"
 
 	"chaosctl/cluster/system"
 	"chaosctl/internal/input/secret"
@@ -11,13 +12,83 @@ import (
 // SetWithSecrets returns the settings of the system that differ from their defaults. They must not be stored.
 func (c Campaign) SetWithSecrets() map[string]string { return c.Secrets.With(c.Set) }
 
-// Credentials returns those that the settings have without declaring them as secrets.
-func (c Campaign) Credentials() secret.Credentials {
+func (c Campaign) written() secret.Settings {
 	descriptions := []string{c.Definition}
 	for _, file := range c.FaultFiles {
 		descriptions = append(descriptions, file.Text)
 	}
-	return secret.Detect(secret.Settings{Descriptions: descriptions, Compose: c.Compose, Set: c.Set})
+	return secret.Settings{Descriptions: descriptions, Compose: c.Compose, Set: c.Set}
+}
+
+func (c Campaign) withWritten(s secret.Settings) Campaign {
+	c.Definition = s.Descriptions[0]
+	c.Compose = s.Compose
+	c.Set = s.Set
+	c.FaultFiles = slices.Clone(c.FaultFiles)
+	for i := range c.FaultFiles {
+		c.FaultFiles[i].Text = s.Descriptions[i+1]
+	}
+	return c
+}
+
+// Credentials returns those that the settings have without declaring them as secrets.
+func (c Campaign) Credentials() secret.Credentials { return secret.Detect(c.written()) }
+
+// HasSecrets reports whether the settings have a secret or a credential, which the files of the nodes may then hold.
+func (c Campaign) HasSecrets() bool {
+	isSearched := func(value string) bool { return len(value) >= secret.MinSearched }
+	return len(c.SecretSources) > 0 || slices.ContainsFunc(c.Credentials().Searched, isSearched)
+}
+
+// Public returns the campaign as it is printed and stored: with a placeholder and a source in the place of each credential.
+func (p *Plan) Public() Campaign {
+	found := p.Credentials()
+	c := p.withWritten(found.Public)
+	for _, name := range found.ByName.Used(found.Public) {
+		c.CredentialSources = append(c.CredentialSources, p.SourceOf(name))
+	}
+	return c
+}
+
+// WithoutVarCredentials returns the campaign for workers, and the values that it lacks. It keeps the credentials that its files spell
+// out, because those files travel too.
+func (p *Plan) WithoutVarCredentials() (Campaign, secret.Values) {
+	found := p.Credentials()
+	inVars := secret.Values{}
+	inFiles := secret.Values{}
+	for name, value := range found.ByName {
+		if found.InVar(name) {
+			inVars[name] = value
+		} else {
+			inFiles[name] = value
+		}
+	}
+	return p.Public().Reveal(inFiles), inVars
+}
+
+// AllSources returns those of the secrets and of the credentials. Their files must not be packed, sent or hashed.
+func (p *Plan) AllSources() secret.Sources {
+	return slices.Concat(p.SecretSources, p.Public().CredentialSources)
+}
+
+// SourceOf returns the variable and the file that a value of Set has come from. For one of --set, it has only the name.
+func (p *Plan) SourceOf(name string) secret.Source {
+	for _, s := range p.Service.Settings {
+		if s.Name != name {
+			continue
+		}
+		if read, err := sourceOf(s).Read(); err == nil && read == p.Set[name] {
+			return sourceOf(s)
+		}
+	}
+	return secret.Source{Name: name}
+}
+
+// Reveal fills those placeholders of a public campaign that have values.
+func (c Campaign) Reveal(values secret.Values) Campaign {
+	c = c.withWritten(values.Reveal(c.written()))
+	c.CredentialSources = slices.DeleteFunc(slices.Clone(c.CredentialSources), func(s secret.Source) bool { return values[s.Name] != "" })
+	return c
 }
 
 // Redactor removes the secrets and the credentials of the settings. Only a child process knows those that the service hands out.
@@ -67,11 +138,15 @@ func sourceOf(s system.Setting) secret.Source {
 
 // sources refuses a campaign whose values were not read from their sources, as on a worker of an earlier release.
 func (v *validation) sources(service system.Kind, c Campaign) {
+	const unread = "the var %s was not read from its source: use a current chaosctl on every host, or package chaos"
+	for _, s := range c.CredentialSources {
+		v.check(false, "set", unread, s.Name)
+	}
 	for _, s := range service.Settings {
 		_, isSet := c.Set[s.Name]
 		if s.Secret {
 			_, isSet = c.Secrets[s.Name]
 		}
-		v.check(isSet || !s.Secret && !s.Required, "set", "the var %s was not read from its source: use a current chaosctl on every host, or package chaos", s.Name)
+		v.check(isSet || !s.Secret && !s.Required, "set", unread, s.Name)
 	}
 }

@@ -91,7 +91,7 @@ func factsOf(p *Plan, started time.Time) metrics.CampaignInfo {
 		StartedAt: started,
 		EndedAt:   time.Now(),
 		Planned:   p.planned(),
-		Config:    p.Campaign,
+		Config:    p.Public(),
 		Weakness:  p.Service.Weakness,
 		Known:     p.Known,
 	}

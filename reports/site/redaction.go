@@ -7,7 +7,6 @@ import (
 	"io"
 	"path"
 	"regexp"
-	"slices"
 	"strings"
 
 	"chaosctl/internal/input/bounded"
@@ -17,53 +16,40 @@ import (
 	"chaosctl/reports"
 )
 
-// redaction leaves the credentials of a campaign out of its pages and artifacts. Verdicts come from the original files. The zero value
-// changes nothing.
+// redaction leaves the credentials of a campaign out of its pages and artifacts, because releases up to 0.8.0 have stored them. Verdicts
+// come from the original files. The zero value knows no values.
 type redaction struct {
-	values       []string
-	redactor     *secret.Redactor    // of values
-	descriptions map[string]string   // the published texts by the stored ones, if they differ
-	vars         map[string][]string // the values to leave out, by name
-}
-
-// storedSettings is the part of a campaign's settings that users write. All releases use these names.
-type storedSettings struct {
-	Definition string                  `json:"system_definition"`
-	Compose    string                  `json:"system_compose"`
-	Set        map[string]string       `json:"set"`
-	FaultFiles []struct{ Text string } `json:"fault_files"`
+	values   []string
+	redactor *secret.Redactor  // of values
+	settings map[string]string // the public values by KEY=STORED, if they differ
 }
 
 func readRedaction(dir string) redaction {
-	var stored struct{ Config storedSettings }
-	if text, err := reports.ReadText(dir, reports.CampaignFile); err != nil || json.Unmarshal(text, &stored.Config) != nil {
-		text, _ = reports.ReadText(dir, reports.SummaryFile)
+	var stored struct{ Config json.RawMessage }
+	if err := reports.ReadCampaign(dir, &stored.Config); err != nil {
+		text, _ := reports.ReadText(dir, reports.SummaryFile)
 		_ = json.Unmarshal(text, &stored) // the evaluation reports damaged files
 	}
-	return newRedaction(stored.Config)
+	return newRedaction(secret.StoredSettings(stored.Config))
 }
 
-func newRedaction(s storedSettings) redaction {
-	r := redaction{descriptions: map[string]string{}, vars: map[string][]string{}}
-	texts := []string{s.Definition}
-	for _, file := range s.FaultFiles {
-		texts = append(texts, file.Text)
-	}
-	found := secret.Detect(secret.Settings{Descriptions: texts, Compose: s.Compose, Set: s.Set})
-	for _, text := range found.Unreadable {
-		r.descriptions[text] = secret.Marker
-	}
-	if s.Compose != "" { // it has the values of .env
-		r.descriptions[s.Compose] = secret.Marker
-	}
-	words := slices.Clone(found.Values)
-	for _, vars := range []map[string][]string{found.Vars, found.HeaderVars} {
-		for name, values := range vars {
-			r.vars[name] = append(r.vars[name], values...)
-			words = append(words, values...)
+func newRedaction(s secret.Settings) redaction {
+	r := redaction{settings: map[string]string{}}
+	found := secret.Detect(s)
+	add := func(key, stored, public string) {
+		if public != stored {
+			r.settings[key+"="+stored] = public
 		}
 	}
-	for _, value := range found.Values {
+	for i, text := range s.Descriptions {
+		add("system_definition", text, found.Public.Descriptions[i])
+		add("text", text, found.Public.Descriptions[i])
+	}
+	add("system_compose", s.Compose, found.Public.Compose)
+	for name, value := range s.Set {
+		add(name, value, found.Public.Set[name])
+	}
+	for _, value := range found.Searched {
 		if len(value) >= secret.MinSearched {
 			r.values = append(r.values, value)
 		}
@@ -72,18 +58,10 @@ func newRedaction(s storedSettings) redaction {
 		}
 	}
 	r.redactor = secret.NewPageRedactor(r.values...)
-	for _, text := range texts {
-		if published := secret.WithoutWords(r.redactor.Text(text), words); published != text && r.descriptions[text] == "" {
-			r.descriptions[text] = published
-		}
-	}
 	return r
 }
 
-func (r redaction) isEmpty() bool { return len(r.values)+len(r.descriptions)+len(r.vars) == 0 }
-
-// IsRedacted reports whether the artifacts may differ from the files.
-func (c *campaign) IsRedacted() bool { return !c.redaction.isEmpty() }
+func (r redaction) isEmpty() bool { return len(r.values)+len(r.settings) == 0 }
 
 var (
 	pagePart   = regexp.MustCompile(`(?s)<style.*?</style>|<script.*?</script>|<[^>]*>|[^<]+`)
@@ -123,10 +101,8 @@ func (r redaction) jsonText(content string) string {
 		if isKey || key == "verdict" || key == "schema" || json.Unmarshal([]byte(quoted), &value) != nil {
 			return member
 		}
-		redacted, isDescription := r.descriptions[value]
-		if slices.Contains(r.vars[key], value) {
-			redacted = secret.Marker
-		} else if !isDescription {
+		redacted, isSetting := r.settings[key+"="+value]
+		if !isSetting {
 			redacted = r.redactor.Text(value)
 		}
 		if redacted == value {
@@ -142,7 +118,8 @@ const maxRedacted = 256 << 20
 
 // file returns the content of an artifact. After an error, the file must not be published.
 func (r redaction) file(name string, in io.Reader) (io.Reader, error) {
-	if r.isEmpty() {
+	isLog := path.Ext(name) == ".log" || strings.HasPrefix(name, reports.LogsFolder+"/")
+	if r.isEmpty() && !isLog {
 		return in, nil
 	}
 	content, err := io.ReadAll(&bounded.Reader{In: in, What: name, Limit: maxRedacted})
@@ -169,6 +146,8 @@ func (r redaction) file(name string, in io.Reader) (io.Reader, error) {
 			}
 			out.WriteString(r.jsonText(line))
 		}
+	case isLog:
+		out.WriteString(r.redactor.Learning().Text(string(content)))
 	default:
 		out.WriteString(r.redactor.Text(string(content)))
 	}

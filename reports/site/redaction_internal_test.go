@@ -5,12 +5,30 @@ import (
 	"io"
 	"strings"
 	"testing"
+
+	"chaosctl/internal/input/secret"
 )
+
+type storedSettings struct {
+	Definition string            `json:"system_definition"`
+	Compose    string            `json:"system_compose"`
+	Set        map[string]string `json:"set"`
+	FaultFiles []storedFile      `json:"fault_files"`
+}
+
+type storedFile struct {
+	Text string `json:"text"`
+}
+
+func redactionOf(s storedSettings) redaction {
+	text, _ := json.Marshal(s)
+	return newRedaction(secret.StoredSettings(text))
+}
 
 func publishedSettings(t *testing.T, s storedSettings) (stored, published string) {
 	t.Helper()
 	text, _ := json.Marshal(s)
-	file, err := newRedaction(s).file("campaign.json", strings.NewReader(string(text)))
+	file, err := redactionOf(s).file("campaign.json", strings.NewReader(string(text)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -26,16 +44,13 @@ func TestUnmarkedCredentialsAreLeftOut(t *testing.T) {
 	for _, description := range []string{
 		`write: {headers: {Authorization: "Bearer VALUE"}}`,
 		`write: {headers: {authorization: "Bearer {{.Vars.x}}"}}`,
-		`write: {headers: {X-Tenant: '{{index .Vars "x"}}'}}`,
 		`write: {headers: {Authorization: 'Basic {{base64 "ann:VALUE"}}'}}`,
 		`write: {headers: {Cookie: "a=b; id=VALUE"}}`,
 		"write:\n  headers:\n    X-Api-Key: >-\n      VALUE\n",
 		"vars: {y: {default: VALUE}}\nwrite: {headers: {X-Api-Key: '{{.Vars.y}}'}}",
-		"node: {env: &h {X-Tenant: '{{.Vars.x}}'}}\nwrite: {headers: {<<: *h}}",
 		`write: {request: "PUT /{{.Key}}?w=2&access_token=VALUE"}`,
 		`write: {request: "PUT /{{.Key}}?apikey={{ .Vars.x }}"}`,
 		`write: {command: "psql postgres://ann:VALUE@{{.Host}}/db"}`,
-		`write: {command: "nats -s nats://{{.Vars.x}}@{{.Host}}"}`,
 		`write: {command: "curl -H 'X-Auth: VALUE' {{.Host}}"}`,
 		`write: {command: "curl -u ann:{{.Vars.x}} {{.Host}}"}`,
 		`node: {env: {PGPASSWORD: VALUE}}`,
@@ -48,11 +63,27 @@ func TestUnmarkedCredentialsAreLeftOut(t *testing.T) {
 			if s.Definition == description {
 				s.Set = map[string]string{"x": value}
 			}
-			asFaultFile := storedSettings{Set: s.Set, FaultFiles: []struct{ Text string }{{s.Definition}}}
+			asFaultFile := storedSettings{Set: s.Set, FaultFiles: []storedFile{{s.Definition}}}
 			for _, settings := range []storedSettings{s, asFaultFile} {
 				if _, got := publishedSettings(t, settings); strings.Contains(got, value) {
 					t.Errorf("the site has %s", got)
 				}
+			}
+		}
+	}
+}
+
+func TestOnlyRandomValuesAreLeftOutOfDoubtfulPlaces(t *testing.T) {
+	t.Parallel()
+	for _, description := range []string{
+		`write: {headers: {X-Tenant: '{{index .Vars "x"}}'}}`,
+		"node: {env: &h {X-Tenant: '{{.Vars.x}}'}}\nwrite: {headers: {<<: *h}}",
+		`write: {command: "nats -s nats://{{.Vars.x}}@{{.Host}}"}`,
+	} {
+		for value, isPublished := range map[string]bool{"made-up-4711": false, "acme": true} {
+			_, got := publishedSettings(t, storedSettings{Definition: description, Set: map[string]string{"x": value}})
+			if strings.Contains(got, value) != isPublished {
+				t.Errorf("with %s, the site has %s", value, got)
 			}
 		}
 	}
@@ -73,7 +104,7 @@ write: {request: "PUT /?key={{.Key}}&w={{.Vars.w}}", headers: {Content-Type: app
 
 func TestRedactionKeepsSyntax(t *testing.T) {
 	t.Parallel()
-	r := newRedaction(storedSettings{Set: map[string]string{"token": "123456", "password": "section"}})
+	r := redactionOf(storedSettings{Set: map[string]string{"token": "123456", "password": "section"}})
 	for got, want := range map[string]string{
 		r.jsonText(`{"section":[123456,"a 123456"],"e":"\"section\""}`):                     `{"section":[123456,"a [redacted]"],"e":"\"[redacted]\""}`,
 		r.page(`<style>section{}</style><section title="123456">&lt;section&gt;</section>`): `<style>section{}</style><section title="[redacted]">&lt;[redacted]&gt;</section>`,
@@ -96,7 +127,7 @@ func TestCredentialsOfComposeAreLeftOutOfLogs(t *testing.T) {
 		`{"Entrypoint": ["serve", "--password=swordfish"]}`:                                         "[redacted]",
 		`{"Env": ["DB_PASSWORD=swordfish"]}`:                                                        "[redacted]",
 	} {
-		r := newRedaction(storedSettings{Compose: `{"Services": [{"Container": ` + container + `}]}`})
+		r := redactionOf(storedSettings{Compose: `{"Services": [{"Container": ` + container + `}]}`})
 		log, err := r.file("node0.log", strings.NewReader("swordfish"))
 		if err != nil {
 			t.Fatal(err)

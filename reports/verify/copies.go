@@ -1,12 +1,15 @@
 package verify
 
 import (
+	"bytes"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"chaosctl/internal/input/secret"
 	"chaosctl/reports"
 )
 
@@ -17,7 +20,7 @@ const maxDifferences = 3
 // copies of results next to the files.
 func contradictions(dir string, summary document, parts []Part) []string {
 	settings, _ := readDocument(dir, reports.CampaignFile) // reading its cycles reports an unreadable one
-	found := compareFiles(reports.SummaryFile, reports.CampaignFile, summary.object("config"), settings)
+	found := compareFiles(reports.SummaryFile, reports.CampaignFile, withoutCredentials(summary.object("config")), withoutCredentials(settings))
 	for _, result := range summary.objects("phases") {
 		found = append(found, describeContradiction(reports.SummaryFile, result, parts)...)
 	}
@@ -43,6 +46,15 @@ func contradictions(dir string, summary document, parts []Part) []string {
 		}
 	}
 	return found
+}
+
+// withoutCredentials lets the settings that an earlier release has stored equal those in the summary of a resumed campaign.
+func withoutCredentials(settings document) (public document) {
+	text, _ := json.Marshal(settings) // it came from JSON
+	decoder := json.NewDecoder(bytes.NewReader(secret.PublicStored(text)))
+	decoder.UseNumber()
+	_ = decoder.Decode(&public)
+	return public
 }
 
 // phaseFiles returns the names of all files that look like results of phases.

@@ -151,28 +151,63 @@ func TestSecretsAreInNoOutput(t *testing.T) {
 
 func TestSecretsOfAKilledCampaign(t *testing.T) {
 	t.Parallel()
-	e := newEchoing(t)
-	r := e.startCommand(t, e.cmd("run --system SYSTEM --writes 1000 --rate 5"))
-	await(t, "the node has its file and its log", func() bool { return len(e.leaks("runs")) >= 2 })
-	r.signal(t, syscall.SIGKILL)
-	r.wait(t)
-	await(t, "the files of the node are removed", func() bool { return e.leaks(".") == nil })
+	for _, e := range []echoing{newEchoing(t), newUndeclared(t)} {
+		r := e.startCommand(t, e.cmd("run --system SYSTEM --writes 1000 --rate 5"))
+		await(t, "the node has its file and its log", func() bool { return len(e.leaks("runs")) >= 2 })
+		for _, path := range e.leaks("runs") {
+			if info, err := os.Stat(path); err != nil || info.Mode()&0o077 != 0 {
+				t.Errorf("other users can read %s: %v", path, err)
+			}
+		}
+		r.signal(t, syscall.SIGKILL)
+		r.wait(t)
+		await(t, "the files of the node are removed", func() bool { return e.leaks(".") == nil })
+	}
 }
 
-func TestUnmarkedSecretsAreNotInTheWebsite(t *testing.T) {
+// newUndeclared has the same vars without secret: true. The short one is then an ordinary setting.
+func newUndeclared(t *testing.T) echoing { return newEchoing(t, "secret: true", "default: none") }
+
+func TestUndeclaredCredentialsAreSecrets(t *testing.T) {
 	t.Parallel()
-	e := newEchoing(t, "secret: true", "default: none")
-	e.runCommand(t, e.cmd("run --system SYSTEM --id x")).wantStatus(t, 1)
-	e.want(0, "report --out site runs")
-	if stored, published := e.leaks("runs"), e.leaks("site"); stored == nil || published != nil {
-		t.Errorf("secrets are in %v, and must not be in %v", stored, published)
+	e := newUndeclared(t)
+	e.want(1, "run --system SYSTEM --id x --output json", "[redacted]")
+	e.want(1, "check-system SYSTEM")
+	for line, status := range map[string]int{"replay runs/x --cycle 1": 1, "run --resume runs/x": 1, "minimize runs/x --cycles 1": 0} {
+		e.want(2, line, "the var c has no value", "--set c=VALUE")
+		e.want(status, line+" --set c="+secretC)
 	}
+	e.want(2, "run --resume runs/x --set port=1 --set c="+secretC, "only supplies secrets")
+	e.want(0, "export --format archive runs/x")
+	e.env = nil
+	e.want(2, "replay runs/x --set c="+secretC, "TOKEN_A")
+	e.want(1, "check runs/x --output json", "[redacted]")
+	e.want(0, "report --out site runs")
 	e.want(1, "check site/runs/x/artifacts", "[redacted]")
+	e.wantNoLeak()
+}
+
+func TestCredentialsAreReadFromTheDescriptionAgain(t *testing.T) {
+	t.Parallel()
+	const password = "p-" + secretCore
+	e := newEchoing(t, "env: {LOGIN:", "env: {DB_PASSWORD: "+password+", LOGIN:", "  ready_timeout:", "  init: sh -c 'echo $DB_PASSWORD | grep -qx p-Zq.*'\n  ready_timeout:")
+	e = e.withAllSources()
+	e.want(1, "run --system SYSTEM --id x --output json", "chaosctl-secret-DB_PASSWORD-value")
+	e.want(1, "replay runs/x --cycle 1", "panic: [redacted]")
+	e.writeText(t, "service/echoing.yaml", "name: gone")
+	e.want(2, "replay runs/x --cycle 1", "--set DB_PASSWORD=VALUE")
+	e.want(1, "replay runs/x --cycle 1 --set DB_PASSWORD="+password, "panic: [redacted]")
+	e.wantNoLeak()
 }
 
 func TestSecretsWithWorkers(t *testing.T) {
 	t.Parallel()
-	e := newEchoing(t)
+	t.Run("declared", func(t *testing.T) { testSecretsWithWorkers(t, newEchoing(t)) })
+	t.Run("undeclared", func(t *testing.T) { testSecretsWithWorkers(t, newUndeclared(t)) })
+}
+
+func testSecretsWithWorkers(t *testing.T, e echoing) {
+	t.Parallel()
 	e.want(1, "run --system SYSTEM --id local --workers 1", "[redacted]")
 	engine := e.startEngine(t, "plain", "")
 	without := e.startCommand(t, e.cmd("worker --dir without --engine "+engine.url()))

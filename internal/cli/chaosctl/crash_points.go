@@ -94,7 +94,7 @@ EXIT STATUS
 func (env Env) crashPointsTask(c *cli.Context) (t crashpoints.Task, _ *campaign.Plan, err error) {
 	if c.Args().Present() {
 		for _, name := range c.LocalFlagNames() {
-			if !slices.Contains([]string{flagPoint, flagFailFast, flagOutput, flagQuiet, "q"}, name) {
+			if !slices.Contains([]string{flagPoint, flagFailFast, flagOutput, flagQuiet, "q", flagSet}, name) {
 				return t, nil, usageError("--%s cannot be used with a folder: a recording is repeated with its own settings", name)
 			}
 		}
@@ -102,8 +102,11 @@ func (env Env) crashPointsTask(c *cli.Context) (t crashpoints.Task, _ *campaign.
 			return t, nil, &failure{ExitUsage, codeNoRun, err}
 		}
 		t.Campaign.FailFast = c.Bool(flagFailFast)
-		plan, err := catalog.Plan(env.Registry, t.Campaign)
-		return t, &campaign.Plan{Plan: plan}, err
+		plan, err := campaign.OpenRecorded(env.Registry, t.Campaign, systemSettings(c))
+		if err == nil {
+			t.Campaign = plan.Campaign
+		}
+		return t, plan, err
 	}
 	switch limit := c.Duration(flagFor); {
 	case c.IsSet(flagWrites) && c.IsSet(flagFor):
@@ -176,7 +179,7 @@ func runCrashPoints(c *cli.Context, env Env, plan *campaign.Plan, task crashpoin
 		Begin: func() {
 			progress = env.crashPointsProgress(task, c.Bool(flagQuiet))
 			if !task.IsRepeat {
-				storeErr = outputError(task.Store())
+				storeErr = outputError(task.Store(plan.Plan))
 			}
 		},
 		Handle: func(e event.Event) error {
@@ -274,7 +277,7 @@ func (env Env) printCrashPoints(r crashpoints.Report, task crashpoints.Task) err
 			continue
 		}
 		if shown = append(shown, kind); len(shown) == 1 {
-			if next += fmt.Sprintf("Log        %s\n", p.Log); task.KeepsRecording() {
+			if next += fmt.Sprintf("Log        %s\n", p.Log); task.HasRecording() {
 				next += fmt.Sprintf("Repeat     chaosctl %s %s --%s %d\n", crashPointsName, reports.ShellQuote(task.Dir), flagPoint, p.Number)
 			}
 		}

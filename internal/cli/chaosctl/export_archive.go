@@ -37,10 +37,11 @@ func exportArchive(env Env, c *cli.Context) error {
 	if env.StdoutTTY {
 		return usageError("--%s %s writes a compressed file: redirect it, as in >bug.tar.gz", flagFormat, formatArchive)
 	}
-	stored, err := env.openPlan(c, run)
+	stored, err := campaign.OpenToPack(env.Registry, run, pluginDirs(c))
 	if err != nil {
 		return err
 	}
+	env.warn(stored.Warnings)
 	f, err := campaign.FindFailure(stored, campaign.Selection{Fault: c.String(flagFault), Cycle: c.Int(flagCycle)})
 	if errors.Is(err, campaign.ErrNoFailure) {
 		return &failure{ExitUsage, codeNoRun, fmt.Errorf("%s has %w to pack", run, err)}
@@ -145,6 +146,12 @@ func replayAdvice(f *campaign.Failure, a *archive.Archive) (commands, notes []st
 		arguments += " --bin-next PATH/" + reports.ShellQuote(system.NextProgram.Path)
 	}
 	secrets := each.Map(f.Plan.SecretSources, func(s secret.Source) string { return s.Name })
+	credentials := f.Plan.Credentials()
+	for name := range f.Plan.Set {
+		if credentials.InVar(name) {
+			secrets = append(secrets, name)
+		}
+	}
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(system.Withheld, secrets)))) {
 		arguments += " --set " + reports.ShellQuote(name+"=VALUE")
 	}

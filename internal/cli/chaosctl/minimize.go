@@ -138,14 +138,17 @@ func openFailure(env Env, c *cli.Context) (*campaign.Failure, error) {
 		}
 		return f, err
 	}
-	for _, flag := range []string{flagSystem, flagBin, flagBinNext, flagSet, flagFaultFile, flagOut} {
+	for _, flag := range []string{flagSystem, flagBin, flagBinNext, flagFaultFile, flagOut} {
 		if c.IsSet(flag) {
-			return nil, usageError("--%s needs a reproducer: give one from the campaign's folder %s", flag, reports.ReproducersFolder)
+			return nil, needsReproducer(flag)
 		}
 	}
 	stored, err := openToRepeat(env, c)
 	if err != nil {
 		return nil, err
+	}
+	if len(stored.ChangesIn(systemSettings(c))) > 0 {
+		return nil, needsReproducer(flagSet)
 	}
 	selection := campaign.Selection{Fault: c.String(flagFault), Cycle: c.Int(flagCycle), Check: c.String(flagFailedCheck)}
 	f, err := campaign.FindFailure(stored, selection)
@@ -156,6 +159,10 @@ func openFailure(env Env, c *cli.Context) (*campaign.Failure, error) {
 		err = fmt.Errorf("%w that matches --%s, --%s and --%s", err, flagFault, flagCycle, flagFailedCheck)
 	}
 	return nil, &failure{ExitUsage, codeNoRun, fmt.Errorf("%s has %w", c.Args().First(), err)}
+}
+
+func needsReproducer(flag string) error {
+	return usageError("--%s needs a reproducer: give one from the campaign's folder %s", flag, reports.ReproducersFolder)
 }
 
 func replayCommandLine(env Env, path string) string {

@@ -60,11 +60,14 @@ func runCommand(env Env) *cli.Command {
 // resume runs the cycles of a stored campaign that have no record yet or were interrupted.
 func (env Env) resume(c *cli.Context) error {
 	for _, name := range c.LocalFlagNames() {
-		if !isWorkerFlag(name) && !slices.Contains([]string{flagResume, flagOutput, flagQuiet, "q", flagVerbose, flagKeep, flagMetricsTextfile, flagUI, flagYes, flagDryRun, flagPlugins}, name) {
+		if !isWorkerFlag(name) && !slices.Contains([]string{flagResume, flagOutput, flagQuiet, "q", flagVerbose, flagKeep, flagMetricsTextfile, flagUI, flagYes, flagDryRun, flagPlugins, flagSet}, name) {
 			return usageError("--%s cannot be used with --%s: a campaign continues with its own settings", name, flagResume)
 		}
 	}
 	plan, err := env.openPlan(c, c.String(flagResume))
+	if err == nil && len(plan.ChangesIn(systemSettings(c))) > 0 {
+		return usageError("with --%s, --%s only supplies secrets: a campaign continues with its own settings", flagResume, flagSet)
+	}
 	if err == nil {
 		err = plan.UseWorkers(withWorkers(c, campaign.Request{Explicit: c.LocalFlagNames()}))
 	}
@@ -76,7 +79,7 @@ func (env Env) resume(c *cli.Context) error {
 
 // openPlan returns the plan of a stored campaign.
 func (env Env) openPlan(c *cli.Context, dir string) (*campaign.Plan, error) {
-	plan, err := campaign.Open(env.Registry, dir, pluginDirs(c)...)
+	plan, err := campaign.Open(env.Registry, dir, replacements(c))
 	if err == nil {
 		env.warn(plan.Warnings)
 	}

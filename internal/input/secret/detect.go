@@ -1,6 +1,14 @@
 package secret
 
-import "slices"
+import (
+	"encoding/base64"
+	"maps"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+)
 
 // MinSearched is the length in bytes below which an undeclared credential is not searched for. It may be a word or a number.
 const MinSearched = 6
@@ -12,84 +20,126 @@ type Settings struct {
 	Set          map[string]string
 }
 
-// Credentials are the values that look like credentials, whether or not they are declared as secrets.
+// Credentials are the values in some settings that look like credentials, although they are not declared as secrets.
 type Credentials struct {
-	Values []string // sorted
-	// Vars has the values of the vars that hold a credential, by name.
-	Vars map[string][]string
-	// HeaderVars has those of other vars in nonstandard headers. They are probably settings, which a replay needs.
-	HeaderVars map[string][]string
-	Unreadable []string // the descriptions that could not be searched
+	// Public are the settings with a placeholder for each credential. They are safe to print and to store.
+	Public Settings
+	// ByName has the value of each placeholder, with which Reveal restores the settings.
+	ByName Values
+	// Searched are the values to remove from all other text, sorted. They leave out a word that the settings also use in another sense,
+	// as in "image: postgres" beside "password: postgres". Its gaps would garble messages, and give it away.
+	Searched []string
 
-	savedUse map[string]varUse
+	savedUse map[string]strength
+}
+
+// InVar reports whether the value of --set for a var holds a credential.
+func (c Credentials) InVar(name string) bool { return c.Public.Set[name] == Placeholder(name) }
+
+// Distinctive returns those values of ByName that can be redacted like declared secrets, because they do not occur by chance.
+func (c Credentials) Distinctive() Values {
+	values := maps.Clone(c.ByName)
+	maps.DeleteFunc(values, func(_, value string) bool { return !isDistinctive(value) })
+	return values
 }
 
 // Detect finds credentials by their names, their shapes, and the places in which a description uses them.
 func Detect(s Settings) Credentials {
-	d := &detector{varValue: map[string][]string{}, varUse: map[string]varUse{}, savedUse: map[string]varUse{}}
-	found := Credentials{Vars: map[string][]string{}, HeaderVars: map[string][]string{}, savedUse: d.savedUse}
-	for name, value := range s.Set {
-		d.addText(value)
-		d.varValue[name] = []string{value}
+	d := &detector{varValues: map[string][]finding{}, choices: map[string]bool{}, varUse: map[string]strength{}, savedUse: map[string]strength{}}
+	for i, text := range s.Descriptions {
+		d.addDescription(place{text: i}, text)
 	}
-	for _, text := range s.Descriptions {
-		if text != "" && !d.addDescription(text) {
-			found.Unreadable = append(found.Unreadable, text)
-		}
+	d.addServices(place{text: len(s.Descriptions)}, s.Compose, s.Set)
+	for _, name := range slices.Sorted(maps.Keys(s.Set)) {
+		at := place{text: inSet, key: name}
+		d.addText(at, s.Set[name])
+		d.varValues[name] = append(d.varValues[name], finding{at, s.Set[name]})
 	}
-	if s.Compose != "" {
-		d.addServices(s.Compose, s.Set)
-	}
-	for name, values := range d.varValue {
-		for _, value := range values {
-			switch use := d.varUse[name]; {
-			case isPlainSetting(name, value) && use != inCredential:
-			case isCredential(name, value, use):
-				d.addValue(value)
-				found.Vars[name] = append(found.Vars[name], value)
-			case mayHoldCredential(name, value):
-				found.Vars[name] = append(found.Vars[name], value)
-			case use == inHeader:
-				found.HeaderVars[name] = append(found.HeaderVars[name], value)
+	for _, name := range slices.Sorted(maps.Keys(d.varValues)) {
+		for _, f := range d.varValues[name] {
+			if !d.choices[name] && isCredential(name, f.value, d.varUse[name]) {
+				d.add(f.place, f.value)
 			}
 		}
 	}
-	found.Values = slices.Compact(slices.Sorted(slices.Values(d.values)))
+	found := Credentials{savedUse: d.savedUse}
+	found.Public, found.ByName = withhold(s, d.found)
+	found.Searched = searchedValues(d.found, found.Public)
 	return found
 }
 
-// InVar reports whether the value of a var must not be published.
-func (c Credentials) InVar(name, value string) bool { return slices.Contains(c.Vars[name], value) }
-
 // detector collects the evidence for Detect.
 type detector struct {
-	values   []string
-	varValue map[string][]string // defaults and those of --set
-	varUse   map[string]varUse
-	savedUse map[string]varUse // of the values that requests save
+	found     []finding
+	varValues map[string][]finding // defaults and those of --set
+	choices   map[string]bool      // the vars whose description lists their values
+	varUse    map[string]strength  // of the places in which templates have a var
+	savedUse  map[string]strength  // the same for the values that requests save
 }
 
-// varUse says how likely a variable holds a credential, judging by where it is used.
-type varUse int
+// finding is a value at its place in the settings.
+type finding struct {
+	place
+	value string
+}
 
-const (
-	inURL varUse = iota + 1
-	inHeader
-	inAssignment // to the name of a credential, which may also be a switch such as --auth=off
-	inCredential
-)
+// place is a position within one string of the settings, such as the value of a key in a description.
+type place struct {
+	text   int    // the index among the descriptions and then the Compose services, or inSet
+	key    string // whose value the string is
+	before string // the text up to the position, with the key
+}
+
+const inSet = -1
+
+func (p place) after(text string) place {
+	p.before += text
+	return p
+}
+
+func (d *detector) add(at place, value string) {
+	value = strings.TrimSpace(value)
+	scheme := authScheme.FindString(value)
+	value = value[len(scheme):]
+	isWord := func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }
+	if strings.ContainsFunc(value, isWord) && !placeholder.MatchString(value) {
+		d.found = append(d.found, finding{at.after(scheme), value})
+	}
+}
 
 // isCredential judges a var, or a value that a request has saved.
-func isCredential(name, value string, use varUse) bool {
-	if use >= inAssignment || isCredentialName(name) {
-		return true
-	}
-	isSuspect := use != 0 || relatedName.MatchString(name)
-	return isSuspect && looksRandom(value) && !idName.MatchString(name) && !harmlessName.MatchString(name)
+func isCredential(name, value string, use strength) bool {
+	s := max(use, strengthOf(name))
+	isID := s == nearSecret && (idName.MatchString(name) || harmlessName.MatchString(name)) // ids look random too
+	return !isID && s.acceptsAsSetting(value)
 }
 
-// mayHoldCredential reports whether a var is better left out, although its whole value is not worth searching for.
-func mayHoldCredential(name, value string) bool {
-	return relatedName.MatchString(name) || embeddedCredential.MatchString(value) || len(namedCredentials(value)) > 0 ||
-		curlUser.MatchString(" "+value)
+var pairSeparator = regexp.MustCompile(`[;\n]\s*`)
+
+// searchedValues returns the credentials, and the parts of them that a service may print alone.
+func searchedValues(found []finding, public Settings) (all []string) {
+	for _, f := range found {
+		value := f.value
+		if privateKey.MatchString(value) { // Scan finds it anywhere, and a public key shares parts with it
+			continue
+		}
+		all = append(all, value)
+		if decoded, err := url.PathUnescape(value); err == nil {
+			all = append(all, decoded)
+		}
+		if login, err := base64.StdEncoding.DecodeString(value); err == nil {
+			value = string(login)
+		}
+		for _, pair := range pairSeparator.Split(value, -1) { // NAME:PASSWORD, or cookies
+			if i := strings.IndexAny(pair, ":="); i >= 0 && len(pair)-i > MinSearched {
+				all = append(all, pair[i+1:])
+			}
+		}
+	}
+	texts := slices.Concat(public.Descriptions, []string{public.Compose}, slices.Collect(maps.Keys(public.Set)), slices.Collect(maps.Values(public.Set)))
+	words := strings.ToLower(placeholder.ReplaceAllString(strings.Join(texts, "\n"), ""))
+	hasOtherSense := func(value string) bool {
+		return !isDistinctive(value) && strings.Contains(words, strings.ToLower(value))
+	}
+	return slices.Compact(slices.Sorted(slices.Values(slices.DeleteFunc(all, hasOtherSense))))
 }

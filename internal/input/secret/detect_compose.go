@@ -7,10 +7,17 @@ import (
 	"strings"
 )
 
-// storedContainer has the settings of a Compose service that can hold credentials.
-type storedContainer struct {
-	Env, Entrypoint, Cmd []string
-	Mounts               []storedMount
+// storedService has the settings of a Compose service that can hold credentials.
+type storedService struct {
+	Build struct {
+		Flags  []string
+		Inline string
+	}
+	Container struct {
+		Env, Entrypoint, Cmd []string
+		Health               struct{ Test []string }
+		Mounts               []storedMount
+	}
 }
 
 // storedMount has a File if it is an inline config or secret.
@@ -22,49 +29,57 @@ type storedMount struct {
 	}
 }
 
-// addServices finds the credentials in the stored services of a Compose file, and in the values of its variables.
-func (d *detector) addServices(stored string, set map[string]string) {
+// addServices finds the credentials in the stored services of a Compose file.
+func (d *detector) addServices(at place, stored string, set map[string]string) {
 	var project struct {
-		Services []struct{ Container storedContainer }
+		Services    []storedService
+		Credentials []string
 	}
-	_ = json.Unmarshal([]byte(stored), &project) // the text itself is never published
+	if stored != "" && json.Unmarshal([]byte(stored), &project) != nil {
+		d.add(at, stored)
+	}
+	for _, entry := range project.Credentials {
+		d.addAssignment(at, entry)
+	}
 	for _, s := range project.Services {
-		for _, entry := range slices.Concat(s.Container.Env, s.Container.Entrypoint, s.Container.Cmd) {
-			d.addAssignment(entry)
+		c := s.Container
+		for _, entry := range c.Env {
+			d.addAssignment(at, entry)
 		}
-		d.addText(strings.Join(s.Container.Cmd, " ")) // a flag and its value may be two words
-		for _, m := range s.Container.Mounts {
-			d.addInlineFile(m, set)
+		at.key = "command"
+		for _, words := range [][]string{slices.Concat(c.Entrypoint, c.Cmd), c.Health.Test, s.Build.Flags, {s.Build.Inline}} {
+			d.addText(at, strings.Join(words, " ")) // a flag and its value may be two words
 		}
-	}
-	for name, value := range set {
-		d.addAssignment(name + "=" + value)
+		for _, m := range c.Mounts {
+			d.addInlineFile(at, m, set)
+		}
 	}
 }
 
-// addAssignment reads NAME=VALUE and NAME: VALUE, and finds the logins in any other text.
-func (d *detector) addAssignment(text string) {
-	d.addText(text)
-	end := strings.IndexAny(text, "=:")
-	if end >= 0 && isCredentialName(unquote(text[:end])) {
-		d.addTemplate(unquote(text[end+1:]), inCredential)
+// addAssignment takes NAME=VALUE.
+func (d *detector) addAssignment(at place, entry string) {
+	name, value, _ := strings.Cut(entry, "=")
+	at.key = name
+	at.before = name + "="
+	d.addText(at, value)
+	if strengthOf(name).acceptsAsSetting(value) {
+		d.add(at, value)
 	}
 }
-
-func unquote(text string) string { return strings.Trim(strings.TrimSpace(text), `"',`) }
 
 // addInlineFile adds the lines of a secret one by one, because a log may put a prefix before each.
-func (d *detector) addInlineFile(m storedMount, set map[string]string) {
-	isSecret := m.File.IsSecret || isCredentialName(path.Base(m.Target))
-	for line := range strings.Lines(m.File.Content) {
-		d.addAssignment(line)
-		if isSecret {
-			d.addValue(line)
-		}
+func (d *detector) addInlineFile(at place, m storedMount, set map[string]string) {
+	at.key = path.Base(m.Target)
+	d.addText(at, m.File.Content)
+	if !m.File.IsSecret && !isCredentialName(at.key) {
+		return
+	}
+	for line := range strings.Lines(privateKey.ReplaceAllString(m.File.Content, "")) {
+		d.add(at, line)
 	}
 	for name, value := range set {
-		if isSecret && value == m.File.Content {
-			d.varUse[name] = inCredential
+		if value == m.File.Content {
+			d.varUse[name] = alwaysSecret
 		}
 	}
 }

@@ -13,10 +13,10 @@ func (r *Redactor) LearnSaved(name, source, value string) {
 	r.learned.mu.RLock()
 	use := r.learned.savedUse[name]
 	r.learned.mu.RUnlock()
-	if use == inURL || use == inHeader && idName.MatchString(source) { // ids look random too
-		use = 0
+	if use == nearSecret && idName.MatchString(source) { // ids look random too
+		use = noCredential
 	}
-	if use == inCredential || isDistinctive(value) && (isCredential(name, value, use) || isCredentialName(source)) {
+	if use >= usuallySecret || isDistinctive(value) && (isCredential(name, value, use) || isCredentialName(source)) {
 		r.Learn(value)
 	}
 }
@@ -25,23 +25,23 @@ func (r *Redactor) LearnSaved(name, source, value string) {
 func (r *Redactor) IsSavedCredential(name, source string) bool {
 	r.learned.mu.RLock()
 	defer r.learned.mu.RUnlock()
-	return r.learned.savedUse[name] == inCredential || isCredentialName(name) || isCredentialName(source)
+	return r.learned.savedUse[name] >= usuallySecret || isCredentialName(name) || isCredentialName(source)
 }
 
 // container matches an object, a list or an XML element with the name of a credential, and its content.
-var container = regexp.MustCompile(`(?i)([\w.-]*` + credentialWord + `)s?(?:"\s*:\s*([{\[][^}\]]*)|>([^<]+))`)
+var container = regexp.MustCompile(`(?i)([\w.-]*(?:` + nameHints + `)[\w.-]*?)s?(?:"\s*:\s*([{\[][^}\]]*)|>([^<]+))`)
 
 // LearnNamed learns what a response calls credentials, such as a refresh token that nothing saves.
 func (r *Redactor) LearnNamed(response string) {
 	response = response[:min(len(response), maxScanned)]
 	for _, m := range container.FindAllStringSubmatch(response, -1) {
-		if isCredentialName(m[1]) {
+		if isCredentialName(m[1]) || isCredentialName(m[1]+"s") {
 			r.LearnUnnamed(m[2] + m[3])
 		}
 	}
-	for _, value := range namedCredentials(response) {
-		if isDistinctive(value) && (hasMixedCharacters(value) || looksRandom(value)) {
-			r.Learn(value)
+	for _, l := range Scan(response, Prose) {
+		if isDistinctive(l.Value) && (hasMixedCharacters(l.Value) || looksRandom(l.Value)) {
+			r.Learn(l.Value)
 		}
 	}
 }

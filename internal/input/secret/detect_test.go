@@ -27,7 +27,12 @@ func TestVarsWithCredentials(t *testing.T) {
 		{"x", "hunter2", `login: {body: '{"password": "{{.Vars.x}}"}'}`, true, true},
 		{"x", token, `node: {command: "db --requirepass {{.Vars.x}}"}`, true, true},
 		{"dsn", "postgres://ann:" + token + "@db", "", true, true},
-		{"password", "postgres", "", true, false},
+		{"password", "postgres", "roles: {db: {system: postgres}}", true, false},
+		{"password", "swordfish", "", true, true},
+		{"session", "redis", "", false, false},
+		{"auth", "token2", "vars: {auth: {values: [none, token2]}}", false, false},
+		{"password_file", "/run/Secret7", "", false, false},
+		{"user", "shop", `node: {command: "app postgres://{{.Vars.user}}@db"}`, false, false},
 		{"password", "123", "", true, false},
 		{"token_ttl", "30s", "", false, false},
 		{"auth", "off", "", false, false},
@@ -36,7 +41,7 @@ func TestVarsWithCredentials(t *testing.T) {
 		{"prefix", "/api/v1/namespaces", `write: "PUT /x{{.Vars.prefix}}"`, false, false},
 	} {
 		r, found := learning(test.description, map[string]string{test.name: test.value})
-		if logged := r.Text(test.value); found.InVar(test.name, test.value) != test.isWithheld || (logged != test.value) != test.isRedacted {
+		if logged := r.Text(test.value); found.InVar(test.name) != test.isWithheld || (logged != test.value) != test.isRedacted {
 			t.Errorf("%+v: found %+v, and a log has %q", test, found, logged)
 		}
 	}

@@ -2,7 +2,6 @@ package secret
 
 import (
 	"encoding/base64"
-	"encoding/json"
 	"fmt"
 	"html"
 	"net/url"
@@ -40,13 +39,12 @@ var (
 
 func escaped(text string) []string {
 	inner := func(quoted string) string { return quoted[1 : len(quoted)-1] }
-	asJSON, _ := json.Marshal(text) // a string is always valid
 	query, quoted := url.QueryEscape(text), inner(strconv.Quote(text))
 	percent := strings.ReplaceAll(query, "+", "%20")
 	return []string{
 		query, percent, strings.ReplaceAll(percent, "%2F", "/"), percentEscape.ReplaceAllStringFunc(percent, strings.ToLower),
 		url.PathEscape(text), url.User(text).String(),
-		inner(string(asJSON)), quoted, escapeNonASCII(quoted), strings.ReplaceAll(quoted, "/", `\/`),
+		escapeJSON(text), quoted, escapeNonASCII(quoted), strings.ReplaceAll(quoted, "/", `\/`),
 		strings.ReplaceAll(text, "'", `'\''`), strings.ReplaceAll(text, "'", `'"'"'`), shellSpecial.ReplaceAllString(text, `\$0`),
 		strings.ReplaceAll(text, "'", "''"), strings.NewReplacer("'", `\'`, `\`, `\\`).Replace(text), // SQL and YAML; Python
 		html.EscapeString(text), template.JSEscapeString(text),

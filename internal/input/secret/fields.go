@@ -4,13 +4,14 @@ import "reflect"
 
 // Fields returns a value without secrets in the fields that can quote a service or a command. It selects these by name, and
 // keeps all others, so that a secret such as "1" or "pass" changes no verdict. It does not change its argument.
-func Fields[T any](r *Redactor, value T) T { return redactValue(walker{Redactor: r}, value) }
+func Fields[T any](r *Redactor, value T) T { return redactValue(r, false, value) }
 
 // AllFields is Fields for a value that is only displayed: every string counts.
-func AllFields[T any](r *Redactor, value T) T { return redactValue(walker{r, true}, value) }
+func AllFields[T any](r *Redactor, value T) T { return redactValue(r, true, value) }
 
-func redactValue[T any](w walker, value T) T {
-	if !w.isEmpty() {
+func redactValue[T any](r *Redactor, redactsAll bool, value T) T {
+	if r != nil {
+		w := walker{r, redactsAll, map[reflect.Type][]field{}}
 		v := reflect.ValueOf(&value).Elem()
 		redacted, _ := w.walk(v, w.Text)
 		v.Set(redacted)
@@ -21,11 +22,40 @@ func redactValue[T any](w walker, value T) T {
 type walker struct {
 	*Redactor
 	redactsAll bool
+	fields     map[reflect.Type][]field
+}
+
+// field is one of a struct that may have text to redact.
+type field struct {
+	index   int
+	replace func(string) string // nil if only the fields within it may
+}
+
+// fieldsOf examines each type once, because a history has very many operations.
+func (w walker) fieldsOf(t reflect.Type) []field {
+	all, isKnown := w.fields[t]
+	if isKnown {
+		return all
+	}
+	for i := range t.NumField() {
+		f := t.Field(i)
+		element := f.Type
+		for element.Kind() == reflect.Slice || element.Kind() == reflect.Pointer {
+			element = element.Elem()
+		}
+		replace := w.replacerOf(f.Name)
+		hasFields := element.Kind() == reflect.Struct || element.Kind() == reflect.Interface
+		if f.IsExported() && (hasFields || element.Kind() == reflect.String && replace != nil) {
+			all = append(all, field{i, replace})
+		}
+	}
+	w.fields[t] = all
+	return all
 }
 
 // replacerOf returns nil for a field that stays as it is.
-func (w walker) replacerOf(field string) func(string) string {
-	switch field {
+func (w walker) replacerOf(name string) func(string) string {
+	switch name {
 	case "Error", "Errors", "HostErrors", "HarnessError", "Reason", "Problem", "Message", "Detail", "Details", "Line", "File":
 		return w.Text
 	case "Key", "Keys", "Differ", "ID", "Hash", "Expected", "Data": // checkers compare them
@@ -69,11 +99,9 @@ func (w walker) walk(v reflect.Value, replace func(string) string) (result refle
 			}
 		}
 	case reflect.Struct:
-		for i := range v.NumField() {
-			if field := v.Type().Field(i); field.IsExported() {
-				if part, ok := w.walk(v.Field(i), w.replacerOf(field.Name)); ok {
-					edit().Field(i).Set(part)
-				}
+		for _, f := range w.fieldsOf(v.Type()) {
+			if part, ok := w.walk(v.Field(f.index), f.replace); ok {
+				edit().Field(f.index).Set(part)
 			}
 		}
 	}

@@ -14,7 +14,7 @@ type learnedSet struct {
 	values          map[string]bool // of current
 	current, former *matcher        // may be nil
 	detected        *matcher        // of the settings, and never dropped; may be nil
-	savedUse        map[string]varUse
+	savedUse        map[string]strength
 }
 
 // Learner is an adapter that gets secrets from its service, such as session cookies.
@@ -23,7 +23,8 @@ type Learner interface {
 	ReportSecretsTo(r *Redactor)
 }
 
-// Learning returns a redactor with the same secrets, to which Learn can add.
+// Learning returns a redactor with the same secrets, to which Learn can add. It is for text from a service, so it also removes the
+// credentials that such text spells out.
 func (r *Redactor) Learning() *Redactor {
 	learning := &Redactor{}
 	if r != nil {
@@ -69,14 +70,14 @@ func (r *Redactor) Learn(value string) {
 	}
 }
 
-// LearnDetected adds the credentials of the settings to a redactor from Learning. They are guesses, so it leaves out ordinary words
-// and short parts, which would garble messages. As with Learn, fields that checkers compare keep them.
+// LearnDetected adds the credentials of the settings to a redactor from Learning. They are guesses, so it leaves out short values
+// and parts, which would garble messages. As with Learn, fields that checkers compare keep them.
 func (r *Redactor) LearnDetected(found Credentials) {
 	s := r.learned
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.savedUse = found.savedUse
-	values := slices.DeleteFunc(slices.Clone(found.Values), func(value string) bool { return !isDistinctive(value) })
+	values := slices.DeleteFunc(slices.Clone(found.Searched), func(value string) bool { return len(value) < MinSearched })
 	if len(values) > 0 {
 		s.detected = &NewPageRedactor(values...).text
 	}

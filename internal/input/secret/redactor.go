@@ -24,10 +24,15 @@ type Redactor struct {
 	learned    *learnedSet // nil unless it comes from Learning
 }
 
-func (r *Redactor) isEmpty() bool { return r == nil || len(r.text.parts) == 0 && r.learned.isEmpty() }
-
 // HasSecrets reports whether the redactor knows any secret or credential.
-func (r *Redactor) HasSecrets() bool { return !r.isEmpty() }
+func (r *Redactor) HasSecrets() bool {
+	return r != nil && (len(r.text.parts) > 0 || !r.learned.isEmpty())
+}
+
+// Finds reports whether a name, such as that of a request, holds a secret that the redactor knows.
+func (r *Redactor) Finds(name string) bool {
+	return r.HasSecrets() && r.LearnedText(r.text.replace(name)) != name
+}
 
 // NewRedactor returns nil if there are no values.
 func NewRedactor(values ...string) *Redactor { return newRedactor(values, shortPart) }
@@ -52,10 +57,14 @@ func newRedactor(values []string, part int) *Redactor {
 
 // Text returns free text without secrets. It must not be applied to JSON or other syntax: see Fields.
 func (r *Redactor) Text(text string) string {
-	if r.isEmpty() {
+	if r == nil || text == "" {
 		return text
 	}
-	return r.LearnedText(r.text.replace(text))
+	text = r.LearnedText(r.text.replace(text)) // first, because its place in a text may not show where a value ends
+	if r.learned == nil {
+		return text
+	}
+	return WithoutLiterals(text, Prose)
 }
 
 // Error returns an error of the same kind whose message has no secret.
@@ -81,16 +90,16 @@ type redactedError struct {
 func (e *redactedError) Error() string { return e.message }
 func (e *redactedError) Unwrap() error { return e.cause }
 
-// File redacts a log of bounded size in place.
-func (r *Redactor) File(path string) error {
-	if r.isEmpty() {
-		return nil
+// Log moves a log of bounded size to a path, which may be its own, and redacts it. Other users can read only the result.
+func (r *Redactor) Log(from, to string) error {
+	content, err := os.ReadFile(from)
+	if err == nil {
+		err = os.Remove(from)
 	}
-	content, err := os.ReadFile(path)
-	if redacted := r.Text(string(content)); err == nil && redacted != string(content) {
-		err = os.WriteFile(path, []byte(redacted), 0o600)
+	if err != nil {
+		return err
 	}
-	return err
+	return os.WriteFile(to, []byte(r.Text(string(content))), 0o644)
 }
 
 // matcher finds the strings of a set.
@@ -113,6 +122,9 @@ func (m *matcher) add(text string, length int) {
 
 // replace puts one Marker in the place of matches that overlap. It keeps existing markers, so that a text can pass twice.
 func (m *matcher) replace(text string) string {
+	if len(m.parts) == 0 {
+		return text
+	}
 	var out strings.Builder
 	done := 0 // bytes of the text that are copied or replaced
 	for i := 0; i < len(text); i++ {

@@ -22,54 +22,79 @@ const (
 
 // Literal is a credential at its place in a text.
 type Literal struct {
-	Value string
-	start int
+	Value    string
+	start    int
+	strength strength // of that place
 }
 
 // IsDistinctive reports whether a value is worth searching for, because it is unlikely to occur by chance.
 func IsDistinctive(value string) bool { return isDistinctive(value) }
 
-// shaped matches the credentials that their shape gives away. One group of each match has the value.
-var shaped = regexp.MustCompile(strings.Join([]string{
-	`:\\?/\\?/[^\s/:"']*:([^\s/"]+)@`,
-	`://[\w.-]*:([^\s\d"@][^\s"@]*)@\w`, // a password with a slash
-	`://([\w-]{16,})@`,
-	`\w:([^\s:"']+)@(?:tcp|unix)\(`,
-	`(?i:%3A%2F%2F[\w.-]*%3A([^\s&"']+?)%40)`, // a URL within a URL
-	`jdbc:oracle:\w+:\w+/([^\s"']+)@`,
-	`(?i:login|auth\w*|credentials?) ?=? ?\([^(),]+, *["']([^"']+)["']\)`,
-	`\bcurl .*?(?:-u ?|--user[ =])["']?[^\s:]*:([^\s"']+)`,
-	`\b(?:redis|valkey)-cli(?: .*?)? -a ["']?([^\s"']+)`,
-	`\b(?:mysql|mariadb)\w*(?: .*?)? -p["']?([^\s"']+)`,
-	`^user \S+ .*?>(\S+)`, // an ACL of Redis
-	`(?i:identified (?:with \w+ )?by) \\?["']([^"'\\]+)`,
-	`\b(eyJ[\w-]{8,}\.[\w-]+\.[\w-]*)`,
-	`\b((?:[sr]k_(?:live|test)_|whsec_|gh[opsur]_|github_pat_|glpat-|xox[abprs]-|sk-(?:proj|ant)-)[\w-]{8,}|A[KS]IA[A-Z\d]{16}|AIza[\w-]{30,})`,
-	`hooks\.slack\.com/services/([\w/]+)`,
-}, "|"))
+// shape is a kind of credential that needs no name. One group of each match has the value.
+type shape struct {
+	hints    string // a line without any of them, in lower case, has no match
+	strength strength
+	pattern  *regexp.Regexp
+}
+
+var shapes = []shape{
+	{"@", alwaysSecret, regexp.MustCompile(`:\\?/\\?/[^\s/:"']*:([^\s/"]+)@|://[\w.-]*:([^\s\d"@][^\s"@]*)@\w`)}, // also with a slash
+	{"@", nearSecret, regexp.MustCompile(`://([\w-]+)@`)},                                                        // a token, or a user
+	{"@", alwaysSecret, regexp.MustCompile(`\w:([^\s:"']+)@(?:tcp|unix)\(|jdbc:oracle:\w+:\w+/([^\s"']+)@`)},
+	{"%40", alwaysSecret, regexp.MustCompile(`(?i)%3A%2F%2F[\w.-]*%3A([^\s&"']+?)%40`)}, // a URL within a URL
+	{"login|auth|credential", alwaysSecret, regexp.MustCompile(`(?i:login|auth\w*|credentials?) ?=? ?\([^(),]+, *["']([^"']+)["']\)`)},
+	{"curl ", alwaysSecret, regexp.MustCompile(`\bcurl (?:.*? )??(?:-u ?|--user[ =])["']?[^\s:]*:([^\s"']+)`)},
+	{"-cli ", alwaysSecret, regexp.MustCompile(`\b(?:redis|valkey)-cli(?: .*?)? -a ["']?([^\s"']+)`)},
+	{" -p", alwaysSecret, regexp.MustCompile(`\b(?:mysql|mariadb)\w*(?: .*?)? -p["']?([^\s"']+)`)},
+	{"user ", alwaysSecret, regexp.MustCompile(`^user \S+ .*?>(\S+)`)}, // an ACL of Redis
+	{"identified ", alwaysSecret, regexp.MustCompile(`(?i:identified (?:with \w+ )?by) \\?["']([^"'\\]+)`)},
+	{"eyj", alwaysSecret, regexp.MustCompile(`\b(eyJ[\w-]{8,}\.[\w-]+\.[\w-]*)`)},
+	{"k_live_|k_test_|whsec_|sk-", alwaysSecret, regexp.MustCompile(`\b((?:[sr]k_(?:live|test)_|whsec_|sk-(?:proj|ant)-)[\w-]{8,})`)},
+	{"gh|github_pat_|glpat-|xox", alwaysSecret, regexp.MustCompile(`\b((?:gh[opsur]_|github_pat_|glpat-|xox[abprs]-)[\w-]{8,})`)},
+	{"akia|asia|aiza", alwaysSecret, regexp.MustCompile(`\b(A[KS]IA[A-Z\d]{16}|AIza[\w-]{30,})`)},
+	{"hooks.slack.com", alwaysSecret, regexp.MustCompile(`hooks\.slack\.com/services/([\w/]+)`)},
+}
+
+// privateKey matches a block of PEM, also in a string of JSON or of a script.
+var privateKey = regexp.MustCompile(`(?s)-----BEGIN [A-Z ]*PRIVATE KEY[A-Z ]*-----(?:.*?-----END [A-Z ]*-----|[\w\s+/=\\]{32,})`)
+
+// HasPrivateKey reports whether the content of a file has one.
+func HasPrivateKey(content []byte) bool { return privateKey.Match(content) }
 
 // Scan returns the credentials that a text spells out, in order. It finds them by their shapes, and by the names before them.
 func Scan(text string, syntax Syntax) (found []Literal) {
+	for _, m := range privateKey.FindAllStringIndex(text, -1) {
+		found = append(found, Literal{text[m[0]:m[1]], m[0], alwaysSecret})
+	}
 	offset := 0
 	for line := range strings.Lines(text) {
 		for _, l := range scanLine(strings.TrimRight(line, "\r\n"), syntax) {
-			if !strings.Contains(l.Value, Marker) {
-				found = append(found, Literal{l.Value, offset + l.start})
+			l.start += offset
+			if !strings.Contains(l.Value, Marker) && !strings.HasPrefix(text[l.start:], Marker) {
+				found = append(found, l)
 			}
 		}
 		offset += len(line)
 	}
-	slices.SortFunc(found, func(a, b Literal) int { return cmp.Compare(a.start, b.start) })
+	slices.SortStableFunc(found, func(a, b Literal) int { return cmp.Compare(a.start, b.start) })
 	return found
 }
 
 func scanLine(line string, syntax Syntax) (found []Literal) {
-	for _, match := range shaped.FindAllStringSubmatchIndex(line, -1) {
-		if l := firstGroup(line, match); syntax == Prose || !reference.MatchString(l.Value) {
-			found = append(found, l)
+	lower := strings.ToLower(line)
+	for _, s := range shapes {
+		if !hasAny(lower, s.hints) {
+			continue
+		}
+		for _, match := range s.pattern.FindAllStringSubmatchIndex(line, -1) {
+			l := firstGroup(line, match)
+			l.strength = s.strength
+			if s.strength.acceptsInText(l.Value) && (syntax == Prose || !reference.MatchString(l.Value)) {
+				found = append(found, l)
+			}
 		}
 	}
-	if syntax == Generated {
+	if syntax == Generated || !hasAny(lower, nameHints) {
 		return found
 	}
 	for m := range mentions(line, syntax) {
@@ -83,7 +108,7 @@ func scanLine(line string, syntax Syntax) (found []Literal) {
 func firstGroup(text string, match []int) Literal {
 	for group := range slices.Chunk(match[2:], 2) {
 		if group[0] >= 0 {
-			return Literal{text[group[0]:group[1]], group[0]}
+			return Literal{Value: text[group[0]:group[1]], start: group[0]}
 		}
 	}
 	return Literal{}
@@ -91,9 +116,13 @@ func firstGroup(text string, match []int) Literal {
 
 // WithoutLiterals replaces the results of Scan by Marker. So the password of postgres://postgres:postgres@db goes, and the rest stays.
 func WithoutLiterals(text string, syntax Syntax) string {
+	found := Scan(text, syntax)
+	if len(found) == 0 {
+		return text
+	}
 	var out strings.Builder
 	done := 0
-	for _, l := range Scan(text, syntax) {
+	for _, l := range found {
 		if l.start >= done {
 			out.WriteString(text[done:l.start] + Marker)
 		}

@@ -4,45 +4,7 @@ import (
 	"iter"
 	"regexp"
 	"strings"
-	"unicode"
 )
-
-// strength says how much a name tells about its value.
-type strength int
-
-const (
-	noCredential  strength = iota
-	mayBeSecret            // session, stripe_key: only a value that looks generated is a credential
-	usuallySecret          // token: any value that is no ordinary word
-	alwaysSecret           // password: any value
-)
-
-var (
-	nameWord     = regexp.MustCompile(`[\w-]+`)
-	nameHint     = regexp.MustCompile(`pass|pw|secret|token|key|auth|cred|cookie|session|sig|jwt|bearer|salt|pepper`)
-	passwordName = regexp.MustCompile(`(?i)(pass(w(or)?d|phrase|code)?|pwd?|secret|masterauth|(api|secret)[-_]?key)[-_]?\d?$`)
-	tokenName    = regexp.MustCompile(`(?i)(token|jwt|bearer|credentials?|authorization|key_base|(access|auth|private|admin|master|signing|encryption)[-_]?key)$`)
-	otherKeyName = regexp.MustCompile(`(?i:\w[-_]keys?|salt|pepper)$|[a-z]Key$`)
-	actionName   = regexp.MustCompile(`(?i)^(reset|forgot|change|generate|rotate|check|hash|validate|invalid|wrong|enter|show)[-_]?(pass|secret|token)`)
-	noSecretName = regexp.MustCompile(`^(OLD)?PWD$|(?i:(proxy|cgi|uwsgi|grpc|memcached|overall)_pass|` +
-		`(idempotency|primary|foreign|partition|routing|sort|cache|row|public)[-_]?key|[-_](file|path|dir|header|env|encryption|method|plugin))$`)
-)
-
-func strengthOf(name string) strength {
-	switch {
-	case !nameHint.MatchString(strings.ToLower(name)), harmlessName.MatchString(name), noSecretName.MatchString(name):
-		return noCredential
-	case actionName.MatchString(name):
-		return mayBeSecret
-	case strings.EqualFold(name, "pass"), tokenName.MatchString(name): // pass is also a verdict
-		return usuallySecret
-	case passwordName.MatchString(name):
-		return alwaysSecret
-	case isCredentialName(name), relatedName.MatchString(name), otherKeyName.MatchString(name):
-		return mayBeSecret
-	}
-	return noCredential
-}
 
 // mention is the name of a credential in a line.
 type mention struct {
@@ -60,8 +22,7 @@ func mentions(line string, syntax Syntax) iter.Seq[mention] {
 	return func(yield func(mention) bool) {
 		var quote byte
 		scanned := 0
-		for _, word := range nameWord.FindAllStringIndex(line, -1) {
-			start, end := word[0], word[1]
+		for start, end := range words(line) {
 			m := mention{name: line[start:end], end: end, strength: strengthOf(line[start:end]), syntax: syntax}
 			if m.strength == noCredential {
 				continue
@@ -76,6 +37,26 @@ func mentions(line string, syntax Syntax) iter.Seq[mention] {
 			}
 		}
 	}
+}
+
+// words yields the start and the end of each word of a line. Every line of a log passes here, and a regular expression is much slower.
+func words(line string) iter.Seq2[int, int] {
+	return func(yield func(int, int) bool) {
+		start := 0
+		for end := range len(line) + 1 {
+			if end < len(line) && (isWordByte(line[end]) || line[end] == '-') {
+				continue
+			}
+			if end > start && !yield(start, end) {
+				return
+			}
+			start = end + 1
+		}
+	}
+}
+
+func isWordByte(c byte) bool {
+	return c == '_' || '0' <= c && c <= '9' || 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z'
 }
 
 // openQuote returns the quote of the string that is open after a text, given the one before it.
@@ -112,6 +93,8 @@ var (
 	wordInText  = regexp.MustCompile(`^((?i:bearer |basic |token )?(?:\$?\{|[^\s"'\\&,;<>{}\[\]()` + "`" + `])+)`)
 	wordOfLine  = regexp.MustCompile(`^(\S*[^\s;,])`)
 	restOfLine  = regexp.MustCompile(`^(.+?)[;,]?(?:\s+#.*|\s*)$`)
+	// nextParameters matches the rest of a form.
+	nextParameters = regexp.MustCompile(`&[\w.-]+=.*`)
 
 	// reference matches variables, templates and placeholders.
 	reference = regexp.MustCompile(`\$[{(]|\{\{|#\{|<%|\{[\w.]*\}|^(\$\w+|%[sqvdr]|%\(\w+\)s|[:@]\w+|<.*>|\{.*)$`)
@@ -122,22 +105,13 @@ var (
 		`(?i:true|false|on|off|yes|no|none|null|nil|undefined|required|redacted)|[01]`,
 		`[^\pL\d]*`, // a mask
 		`v?\d+\.\d+\.[\w.+-]+|[\^~>=]+ ?\d+(\..*)?|(workspace|file|link|npm|github):.*`, // the version of a dependency
-		`[.~]*/[a-z\d._/-]*|[\w./-]+\.(json|ya?ml|toml|txt|pem|key|html|js|py|sh)|\w+://.*`,
+		pathOrURL,
 		`[A-Z]+(_[A-Z]+)+`, // an environment variable
 		`(?i:(str|string|text|(var)?char\(\d+\))( not null)?|(excluded|new|old)\.[a-z_]+)`, // a type or a column
 		`.*(\[[a-zA-Z0]-[a-zA-Z9]|\\[dwsS][*+{]).*`,                                        // a regular expression
 		`same-origin|(access|refresh|id|csrf|auth)_token|(?i:x(-[a-z]+)+)`,                 // a word of HTTP
 	}, "|") + `)$`)
-	// wordsAndNumbers matches scram-sha-256 and 2027-01-02T03:04:05Z.
-	wordsAndNumbers = regexp.MustCompile(`^(?:(?:[A-Z]?[a-z]{1,15}\d{0,3}|[A-Z]{1,15}\d{0,3}|\d+[a-zA-Z]{0,3}|\d+T\d+)(?:[-_.:/, ]|$))+$`)
 )
-
-// looksGenerated tells a key from a setting where the name does not.
-func looksGenerated(value string) bool {
-	const shortest = 8
-	return len(value) >= shortest && !wordsAndNumbers.MatchString(value) && !noValue.MatchString(value) && !reference.MatchString(value) &&
-		(strings.ContainsFunc(value, unicode.IsDigit) || len(value) >= 2*shortest)
-}
 
 // literal returns the value after a name, and whether it is a credential. The less the syntax says, the more the value must look like
 // one. So `password = "orders"` and `requirepass orders` have one, as has "login with password x7Kq92ab", but "password check failed"
@@ -165,20 +139,21 @@ func (m mention) literal() (Literal, bool) {
 	case !isQuoted && m.syntax == Code && quote == 0 && !isComment:
 		return Literal{}, false
 	case !isAssignment, m.syntax == Code && gap != "=" && !m.isFlag():
-		needed = mayBeSecret
+		needed = nearSecret
+	case m.syntax == Config && needed >= mayBeSecret && m.isParameter():
+		needed = alwaysSecret
 	}
 	l := firstGroup(rest, match)
 	scheme := authScheme.FindString(l.Value)
-	l = Literal{l.Value[len(scheme):], m.end + len(gap) + l.start + len(scheme)}
+	l = Literal{l.Value[len(scheme):], m.end + len(gap) + l.start + len(scheme), needed}
+	if !isQuoted {
+		l.Value = nextParameters.ReplaceAllString(l.Value, "")
+	}
 	isStructure := structure.MatchString(l.Value) && (!isQuoted || strings.HasPrefix(l.Value, "."))
 	if noValue.MatchString(l.Value) || m.syntax != Prose && (isStructure || isReference(l.Value, isQuoted)) {
 		return Literal{}, false
 	}
-	return l, needed.accepts(l.Value)
-}
-
-func (s strength) accepts(value string) bool {
-	return s == alwaysSecret || s == usuallySecret && isDistinctive(value) || looksGenerated(value)
+	return l, needed.acceptsInText(l.Value)
 }
 
 // isReference is true of "$DB_PASSWORD" and $password, but not of "$ecret7X".
@@ -188,6 +163,10 @@ func isReference(value string, isQuoted bool) bool {
 		return false
 	}
 	return reference.MatchString(value)
+}
+
+func (m mention) isParameter() bool {
+	return strings.HasSuffix(m.before, "?") || strings.HasSuffix(m.before, "&")
 }
 
 func (m mention) isFlag() bool { return strings.HasPrefix(m.name, "-") }

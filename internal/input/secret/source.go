@@ -1,4 +1,5 @@
-// Package secret reads secrets from their sources, detects undeclared credentials, and removes both from text.
+// Package secret keeps credentials out of all that chaosctl prints and stores. It reads declared secrets from their sources, and recognizes
+// undeclared ones. Settings get placeholders, which a replay fills again. All other text gets Marker.
 package secret
 
 import (

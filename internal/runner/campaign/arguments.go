@@ -35,7 +35,7 @@ func set[T comparable](l *commandLine, flag string, field *T, value, byDefault T
 }
 
 // Arguments returns the arguments of chaosctl run for a campaign, without those that have their defaults. It returns false if there
-// are none, as after a change of the file that describes the system.
+// are none, as after a change of the file that describes the system, or if they would show a credential.
 func Arguments(ctx context.Context, base runner.Registry, c runner.Campaign) ([]string, bool) {
 	l := &commandLine{}
 	l.addSources(c)
@@ -54,19 +54,27 @@ func Arguments(ctx context.Context, base runner.Registry, c runner.Campaign) ([]
 	}
 	l.addSettings(c, d)
 	p, err := newPlan(ctx, base, l.Request, discovered(c.Discovery))
-	return l.args, err == nil && sameCycles(p.Campaign, c)
+	if err != nil {
+		return nil, false
+	}
+	credentials := c.Credentials()
+	needsSet := func(name string) bool { return credentials.InVar(name) && !comesFromSource(p, name) }
+	return l.args, sameCycles(p.Campaign, c) && !slices.ContainsFunc(slices.Collect(maps.Keys(c.Set)), needsSet)
 }
 
 // addSources adds the system and the faults, on which the defaults of other flags depend.
 func (l *commandLine) addSources(c runner.Campaign) {
 	set(l, "system", &l.System, cmp.Or(findFile(c.Folder, c.Definition), c.System), "")
 	l.Set, l.Faults = c.SetWithSecrets(), c.Faults
+	credentials := c.Credentials()
 	for _, key := range slices.Sorted(maps.Keys(c.Set)) {
-		l.add("set", key+"="+c.Set[key])
+		if !credentials.InVar(key) { // Arguments fails unless it has a source
+			l.add("set", key+"="+c.Set[key])
+		}
 	}
-	for _, file := range c.FaultFiles {
-		l.FaultFiles = append(l.FaultFiles, filepath.Join(file.Folder, filepath.Base(file.Name)))
-		l.add("fault-file", l.FaultFiles[len(l.FaultFiles)-1])
+	l.FaultFiles = faultFilePaths(c)
+	for _, path := range l.FaultFiles {
+		l.add("fault-file", path)
 	}
 	for _, p := range c.Plugins {
 		if dir := filepath.Dir(p.Path); !slices.Contains(l.Plugins, dir) {

@@ -19,6 +19,9 @@ func withChanges(base runner.Registry, stored *Plan, user Request) (*Plan, error
 		p.systemFile = filepath.Base(user.System)
 		p.Warnings = dropRemovedVars(user.System, c.Set)
 	}
+	if user.System == "" && len(stored.ChangesIn(user.Set)) == 0 {
+		user.Set = nil
+	}
 	maps.Copy(c.Set, user.Set)
 	err := replaceSystem(base, stored, &c, user)
 	if err == nil && len(user.FaultFiles) > 0 {

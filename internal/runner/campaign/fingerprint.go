@@ -34,13 +34,15 @@ func partFingerprints(p *Plan) (service, judging string) {
 // publicSettings leaves out passwords, which could be guessed from a hash.
 func publicSettings(p *Plan) map[string]string {
 	settings := map[string]string{}
-	credentials := p.Credentials()
 	for _, s := range p.Service.Settings {
-		value := valueOf(p, s.Name, s.Default)
-		if _, isSecret := p.Secrets[s.Name]; !isSecret && !credentials.InVar(s.Name, value) {
-			settings[s.Name] = value
+		if !s.Secret {
+			settings[s.Name] = valueOf(p, s.Name, s.Default)
 		}
 	}
+	c := p.Campaign
+	c.Set = settings
+	credentials := c.Credentials()
+	maps.DeleteFunc(settings, func(name, _ string) bool { return credentials.InVar(name) })
 	return settings
 }
 

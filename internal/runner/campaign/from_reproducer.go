@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"chaosctl/faults/fault"
+	"chaosctl/internal/input/secret"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/catalog"
 	"chaosctl/internal/runner/reproducer"
@@ -170,7 +171,11 @@ func (l *locator) set(system string, given map[string]string) map[string]string 
 		set[name], _ = filepath.Abs(filepath.Join(filepath.Dir(system), path)) // the description is then unreadable, too
 	}
 	for _, name := range s.Withheld {
-		if _, isGiven := given[name]; !isGiven {
+		_, isGiven := given[name]
+		value, err := secret.Source{Name: name}.Read()
+		if err == nil {
+			set[name] = value
+		} else if !isGiven {
 			l.fail("withheld", fmt.Errorf("the value of %s is not in the file: give it with --set %[1]s=VALUE", name))
 		}
 	}

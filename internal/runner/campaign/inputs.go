@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/internal/input/secret"
 	"chaosctl/internal/runner/reproducer"
 	"chaosctl/reports"
 )
@@ -85,9 +86,10 @@ func codeIn(folder string) (paths []string) {
 // existingInputs returns those of inputsOf that may be hashed.
 func existingInputs(p *Plan, definition string) map[string]fs.FileInfo {
 	existing := map[string]fs.FileInfo{}
+	sources := p.AllSources()
 	for _, path := range inputsOf(p, definition) {
 		info, err := os.Stat(path)
-		if err == nil && info.Mode().IsRegular() && info.Size() <= maxInputBytes && !isSecretFile(p, path) {
+		if err == nil && info.Mode().IsRegular() && info.Size() <= maxInputBytes && !isSecretFile(sources, path) {
 			existing[path] = info
 		}
 	}
@@ -111,13 +113,8 @@ func storeInputs(p *Plan) error {
 }
 
 // isSecretFile reports whether a file holds a secret, which could be guessed from its hash.
-func isSecretFile(p *Plan, path string) bool {
-	for _, source := range p.SecretSources {
-		if source.File == path {
-			return true
-		}
-	}
-	return false
+func isSecretFile(sources secret.Sources, path string) bool {
+	return slices.ContainsFunc(sources, func(s secret.Source) bool { return s.File == path })
 }
 
 // changesSince names what differs between the system of a stored campaign and that of its replay.

@@ -177,7 +177,7 @@ func describeProgram(p *Plan) string {
 	credentials := p.Credentials()
 	for _, name := range slices.Sorted(maps.Keys(p.Set)) {
 		value := p.Set[name]
-		if credentials.InVar(name, value) {
+		if credentials.InVar(name) {
 			value = secret.Marker
 		}
 		text += fmt.Sprintf(" --set %s=%s", name, value)

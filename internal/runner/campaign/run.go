@@ -142,7 +142,7 @@ func (p *Plan) Begin() (lock *Lock, err error) {
 		}
 		p.startedAt, p.isStored = time.Now(), true
 		err = reports.WriteCampaign(p.Dir, storedCampaign{
-			Campaign: p.Campaign, StartedAt: p.startedAt, Phases: p.Phases, Workers: p.workers, SystemFile: p.systemFile,
+			Campaign: p.Public(), StartedAt: p.startedAt, Phases: p.Phases, Workers: p.workers, SystemFile: p.systemFile,
 		})
 	}
 	if err != nil {

@@ -54,7 +54,7 @@ func reopen(t *testing.T, p *campaign.Plan, name string, text []byte) (*campaign
 	if err := os.WriteFile(filepath.Join(p.Dir, name), text, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	return campaign.Open(registry(), p.Dir)
+	return campaign.Open(registry(), p.Dir, campaign.Request{})
 }
 
 func TestResumeRunsOnlyTheMissingCycles(t *testing.T) {
@@ -91,7 +91,7 @@ func TestReplayMakesTheSameChoices(t *testing.T) {
 func TestOpenRefusesWhatItCannotRepeat(t *testing.T) {
 	t.Parallel()
 	p := newCampaign(t, 1)
-	_, err := campaign.Open(registry(), p.Dir)
+	_, err := campaign.Open(registry(), p.Dir, campaign.Request{})
 	wantError(t, err, "is not a campaign's folder")
 	run(t, p)
 	_, err = reopen(t, p, reports.CampaignFile, bytes.Replace(read(t, p, reports.CampaignFile), []byte(`"fail_fast"`), []byte(`"fail_slowly"`), 1))

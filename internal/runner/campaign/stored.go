@@ -32,9 +32,9 @@ type storedCampaign struct {
 	SystemFile string `json:"system_file,omitempty"`
 }
 
-// Open returns the plan of a stored campaign. Running it resumes the campaign. Its plug-ins must be unchanged, or be in one of
-// the given folders.
-func Open(r runner.Registry, dir string, plugins ...string) (*Plan, error) {
+// Open returns the plan of a stored campaign. Running it resumes the campaign. Its plug-ins must be unchanged, or be in one of the user's
+// folders. The user's Set may supply its secrets.
+func Open(r runner.Registry, dir string, user Request) (*Plan, error) {
 	if err := r.Validate(); err != nil {
 		return nil, asInputErrors(err)
 	}
@@ -42,21 +42,39 @@ func Open(r runner.Registry, dir string, plugins ...string) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	if stored.Secrets, err = stored.SecretSources.Read(); err != nil {
+	if stored.Campaign, err = stored.withSecrets(user); err != nil {
 		return nil, asInputErrors(err)
 	}
-	var warnings []error
-	if stored.Plugins, warnings, err = catalog.LocatePlugins(context.Background(), stored.Plugins, plugins); err != nil {
-		return nil, err
-	}
-	plan, err := catalog.Plan(r, stored.Campaign)
+	return stored.plan(r, user.Plugins)
+}
+
+// OpenToPack is Open for a caller that runs nothing. A credential that it cannot read keeps its placeholder.
+func OpenToPack(r runner.Registry, dir string, plugins []string) (*Plan, error) {
+	stored, err := readCampaign(dir)
 	if err != nil {
 		return nil, err
 	}
-	warnings = append(warnings, catalog.Warnings(stored.Campaign)...)
+	stored.Campaign, _ = stored.withSecrets(Request{}) // the logs are redacted already
+	stored.CredentialSources = nil
+	if stored.Secrets, err = stored.SecretSources.Read(); err != nil {
+		return nil, asInputErrors(err)
+	}
+	return stored.plan(r, plugins)
+}
+
+func (s storedCampaign) plan(r runner.Registry, plugins []string) (_ *Plan, err error) {
+	var warnings []error
+	if s.Plugins, warnings, err = catalog.LocatePlugins(context.Background(), s.Plugins, plugins); err != nil {
+		return nil, err
+	}
+	plan, err := catalog.Plan(r, s.Campaign)
+	if err != nil {
+		return nil, err
+	}
+	warnings = append(warnings, catalog.Warnings(s.Campaign)...)
 	return &Plan{
-		Plan: plan, Warnings: warnings, Phases: stored.Phases,
-		startedAt: stored.StartedAt, isStored: true, workers: stored.Workers, systemFile: stored.SystemFile,
+		Plan: plan, Warnings: warnings, Phases: s.Phases,
+		startedAt: s.StartedAt, isStored: true, workers: s.Workers, systemFile: s.SystemFile,
 	}, nil
 }
 

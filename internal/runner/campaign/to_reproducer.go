@@ -32,8 +32,8 @@ func describeSystem(p *Plan, version string, file reproducer.File) reproducer.Sy
 	} else {
 		s.NextImage = next
 	}
-	for _, f := range p.FaultFiles {
-		s.FaultFiles = append(s.FaultFiles, file.Refer(filepath.Join(f.Folder, filepath.Base(f.Name))))
+	for _, path := range faultFilePaths(p.Campaign) {
+		s.FaultFiles = append(s.FaultFiles, file.Refer(path))
 	}
 	describeSet(p, &s)
 	return s
@@ -66,8 +66,8 @@ func describeSet(p *Plan, s *reproducer.System) {
 		relative, err := filepath.Rel(p.Folder, value)
 		isOnePath := err == nil && hasHostPath(value) && !strings.ContainsAny(value, " ,:")
 		switch {
-		case comesFromSource(p.Service, name, value):
-		case credentials.InVar(name, value):
+		case comesFromSource(p, name):
+		case credentials.InVar(name):
 			s.Withheld = append(s.Withheld, name)
 		case isOnePath:
 			s.SetPaths[name] = relative
@@ -88,15 +88,7 @@ func hasHostPath(text string) bool {
 }
 
 // comesFromSource reports whether a setting has its value from the environment or a file, which a replay reads again.
-func comesFromSource(service system.Kind, name, value string) bool {
-	return slices.ContainsFunc(service.Settings, func(s system.Setting) bool {
-		if s.Name != name || s.Env == "" && s.File == "" {
-			return false
-		}
-		read, err := secret.Source{Name: s.Name, Env: s.Env, File: s.File}.Read()
-		return err == nil && read == value
-	})
-}
+func comesFromSource(p *Plan, name string) bool { return p.SourceOf(name) != secret.Source{Name: name} }
 
 // describeSettings returns the size of the cycles, and the other settings that differ from those of the system. So a fix in the
 // description, such as more copies, takes effect.

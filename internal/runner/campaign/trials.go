@@ -199,7 +199,7 @@ func (e evidence) store(dir, systemFile string, file reproducer.File) error {
 	if err != nil {
 		return err
 	}
-	errs := []error{reports.WriteCampaign(dir, storedCampaign{Campaign: e.plan.Campaign, StartedAt: e.began, SystemFile: systemFile})}
+	errs := []error{reports.WriteCampaign(dir, storedCampaign{Campaign: e.plan.Public(), StartedAt: e.began, SystemFile: systemFile})}
 	var records []metrics.Record
 	for _, finished := range e.cycles {
 		finished.Label = string(metrics.ForTrial)

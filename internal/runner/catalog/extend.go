@@ -22,7 +22,7 @@ func Plan(r runner.Registry, c runner.Campaign) (*runner.Plan, error) {
 
 // Extend returns a registry with what a campaign has stored in its settings. It does not change the given one.
 func Extend(r runner.Registry, c runner.Campaign) (runner.Registry, error) {
-	c.Agents.Secrets = c.Secrets
+	c.Agents.Secrets = c.Secrets.With(c.Credentials().Distinctive())
 	r, err := withDescribed(r, c)
 	if err != nil {
 		return r, err

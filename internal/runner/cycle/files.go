@@ -28,10 +28,7 @@ func KeepLogs(workDir, to string, redactor *secret.Redactor) error {
 		return fmt.Errorf("keep node logs: %w", err)
 	}
 	for _, log := range logs {
-		if err := redactor.File(log); err != nil {
-			return fmt.Errorf("keep node logs: %w", err)
-		}
-		if err := os.Rename(log, filepath.Join(to, filepath.Base(log))); err != nil {
+		if err := redactor.Log(log, filepath.Join(to, filepath.Base(log))); err != nil {
 			return fmt.Errorf("keep node logs: %w", err)
 		}
 	}

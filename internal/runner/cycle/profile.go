@@ -84,7 +84,7 @@ func (p *profileRecorder) causedIn(period profiler.Period) []profile.CausedReque
 	return slices.DeleteFunc(p.profiler.Caused(period), func(r profile.CausedRequest) bool { return p.isSecret(r.Name) })
 }
 
-func (p *profileRecorder) isSecret(name string) bool { return p.plan.redactor.Text(name) != name }
+func (p *profileRecorder) isSecret(name string) bool { return p.plan.redactor.Finds(name) }
 
 // limitCatchUp ends the profile soon after a restart, unless stop is called first. Later calls would belong to the load, and not to the
 // node's catching up.

@@ -90,7 +90,7 @@ func (l *requestLog) requests() (all []history.Request) {
 	for i, r := range l.logged {
 		from := roles.Of(r.From)
 		isBetweenReplicas := from.CanReplace(roles.Of(r.To))
-		if isBetweenReplicas || l.plan.redactor.Text(r.Name) != r.Name {
+		if isBetweenReplicas || l.plan.redactor.Finds(r.Name) {
 			continue
 		}
 		all = append(all, history.Request{

@@ -134,7 +134,9 @@ func (c *Coordinator) open(ctx context.Context) (err error) {
 	if c.Engine == nil { // there are no other workers to reach the limit
 		slots = max((c.Limit+c.Workers-1)/c.Workers, 1)
 	}
-	c.local.startWorkers(endpoint, m.Executable, c.Workers, WorkerOptions{Slots: slots, Session: c.session, Secrets: c.Plan.Secrets})
+	options := WorkerOptions{Slots: slots, Session: c.session, Secrets: c.Plan.Secrets}
+	_, options.Credentials = c.Plan.WithoutVarCredentials()
+	c.local.startWorkers(endpoint, m.Executable, c.Workers, options)
 	if c.store.Conn, err = Connect(ctx, endpoint); err != nil {
 		return err
 	}
@@ -158,7 +160,8 @@ func (c *Coordinator) offer(ctx context.Context, m manifest) (err error) {
 	if c.settings, err = objectOf(c.Plan.Campaign); err != nil {
 		return err
 	}
-	if m.Campaign, err = json.Marshal(c.settings); err != nil {
+	sent, _ := c.Plan.WithoutVarCredentials()
+	if m.Campaign, err = json.Marshal(sent); err != nil {
 		return err
 	}
 	if err := c.store.send(ctx, m.Files); err != nil {

@@ -77,7 +77,7 @@ func listFiles(p *runner.Plan, executable string) ([]file, error) {
 		if path == "" {
 			continue
 		}
-		f := file{Path: path, IsFolder: true, secrets: p.SecretSources}
+		f := file{Path: path, IsFolder: true, secrets: p.AllSources()}
 		if err := f.list(texts); err != nil {
 			return nil, fmt.Errorf("cannot send the folder %s to the workers: %w", path, err)
 		}

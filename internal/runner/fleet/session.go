@@ -36,7 +36,7 @@ type session struct {
 
 	// These are set by prepare.
 	settings   object
-	secrets    secret.Values
+	known      runner.Campaign // the settings that this release knows, with their secrets
 	executable string
 	acceptsIDs bool // it knows subordinate ids
 	paths      map[string]string
@@ -142,13 +142,10 @@ func (s *session) prepare(ctx context.Context) (err error) {
 	if err == nil {
 		err = s.store.getJSON(ctx, manifestObject, &m)
 	}
-	if err == nil {
-		err = json.Unmarshal(m.Campaign, &s.settings)
-	}
 	if err != nil {
 		return fmt.Errorf("read the campaign from the engine: %w", err)
 	}
-	if s.secrets, err = s.readSecrets(m.Campaign); err != nil {
+	if err := s.readSettings(m.Campaign); err != nil {
 		return err
 	}
 	if s.executable = m.Executable; s.worker.Session != "" || len(m.Files) == 0 {
@@ -162,18 +159,28 @@ func (s *session) prepare(ctx context.Context) (err error) {
 	return s.checkHost(ctx)
 }
 
-// readSecrets reads the secrets of a campaign on this host, because they never travel over the engine.
-func (s *session) readSecrets(campaign []byte) (secret.Values, error) {
-	if s.worker.Session != "" {
-		return s.worker.Secrets, nil
+// readSettings completes a campaign with the secrets of this host, because those never travel over the engine.
+func (s *session) readSettings(campaign []byte) error {
+	var sources struct{ Secrets, Credentials secret.Sources }
+	if err := json.Unmarshal(campaign, &sources); err != nil {
+		return fmt.Errorf("read the campaign from the engine: %w", err)
 	}
-	var settings struct {
-		Sources secret.Sources `json:"secrets"`
+	secrets := s.worker.Secrets
+	credentials := s.worker.Credentials
+	if s.worker.Session == "" {
+		var secretsErr, credentialsErr error
+		secrets, secretsErr = sources.Secrets.Read()
+		credentials, credentialsErr = sources.Credentials.Read()
+		if err := errors.Join(secretsErr, credentialsErr); err != nil {
+			return err
+		}
 	}
-	if err := json.Unmarshal(campaign, &settings); err != nil {
-		return nil, err
-	}
-	return settings.Sources.Read()
+	campaign = secret.EditStored(campaign, credentials.Reveal)
+	_ = json.Unmarshal(campaign, &s.known) // it only serves to redact
+	s.known.Secrets = secrets
+	err := json.Unmarshal(campaign, &s.settings)
+	delete(s.settings, "credentials")
+	return err
 }
 
 func (s *session) checkHost(ctx context.Context) error {
@@ -193,7 +200,7 @@ func (s *session) checkHost(ctx context.Context) error {
 
 // start runs the executable of the coordinator. A child that was forked while the file was written has it open for a moment.
 func (s *session) start(ctx context.Context, o child.Options, task any) (*child.Child, error) {
-	o.Executable, o.Secrets = s.executable, s.secrets
+	o.Executable, o.Secrets = s.executable, s.known.Secrets
 	for attempt := 1; ; attempt++ {
 		started, err := child.Start(ctx, o, task)
 		if err == nil || !strings.Contains(err.Error(), "text file busy") || attempt == 5 || !wait.Sleep(ctx, retryDelay) {

@@ -147,7 +147,9 @@ func (t *task) runShard(wanted context.Context) error {
 	}
 	t.store.broadcast(t.store.subject("live"), t.report(nil))
 	options := child.Options{Program: runner.ShardProgram, Sandboxed: true, Stop: wanted.Done(), Heal: &t.heal, Janitors: t.shard.Janitors}
-	options.Unredacted = []string{t.shard.Dir}
+	if t.known.HasSecrets() { // even if this process is killed
+		options.Temporary = []string{t.shard.Dir}
+	}
 	if t.acceptsIDs {
 		options.Images = image.Dirs(t.shard.Campaign.Images)
 		options.DataDir = t.shard.Dir
@@ -182,7 +184,9 @@ func (t *task) runShard(wanted context.Context) error {
 		Type: event.ShardDied, Time: time.Now(), Shard: t.shard.Index, Error: fmt.Sprintf("the shard died on %s: %v", t.worker.Name, death),
 	})
 	r := t.report(text)
-	t.shard.Campaign.Secrets = t.secrets              // the shard could not redact its logs
+	reuse := t.shard.Campaign.Reuse
+	t.shard.Campaign = t.known // the shard could not redact its logs
+	t.shard.Campaign.Reuse = reuse
 	r.Logs, _ = t.shard.ReadLogs(t.shard.First, true) // the death counts without them
 	t.ending = append(t.ending, r)
 	return err

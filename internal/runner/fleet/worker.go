@@ -27,7 +27,8 @@ type WorkerOptions struct {
 	Slots int    // shards at a time
 	// Session makes it a local worker: it serves only that run of a coordinator, and uses its files.
 	Session string
-	Secrets secret.Values // of that run; other workers read them from their sources
+	// Secrets and Credentials are those of that run. Other workers read them from their sources.
+	Secrets, Credentials secret.Values
 
 	Stop     <-chan struct{}      `json:"-"` // closed to heal all faults, hand the shards back and return
 	Log      func(line string)    `json:"-"` // may be nil

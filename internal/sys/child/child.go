@@ -35,8 +35,6 @@ type Options struct {
 	Messages   <-chan any      // go to Parent.Receive as JSON; may be nil
 	Janitors   []string        // names of programs that run after the end of the sandbox, even if this process is killed
 	Secrets    secret.Values   // the child gets them beside its task; its events and errors are redacted
-	// Unredacted are absolute paths at which a sandbox may leave Secrets. They are removed if this process is killed.
-	Unredacted []string
 	// Images are the folders of the images that a sandbox runs, and DataDir has the disks of its nodes: see subid.Loan.
 	Images  []string
 	DataDir string
@@ -80,9 +78,6 @@ func Start(ctx context.Context, o Options, task any) (*Child, error) {
 	}
 	if c.stdout, err = cmd.StdoutPipe(); err != nil {
 		return nil, err
-	}
-	if len(o.Secrets) > 0 {
-		o.Temporary = slices.Concat(o.Temporary, o.Unredacted)
 	}
 	switch {
 	case o.Sandboxed:

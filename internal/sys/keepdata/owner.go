@@ -6,9 +6,9 @@ import (
 	"strconv"
 )
 
-// GiveToCaller makes the user who has called sudo the owner of a folder with copies. The modes stay, so other users cannot read them.
+// GiveToCaller makes the user who has called sudo the owner of a file or a folder with copies. The modes stay, so other users cannot read them.
 // Where the file system refuses that, root remains the owner.
-func GiveToCaller(folder string) {
+func GiveToCaller(path string) {
 	uid, err := strconv.Atoi(os.Getenv("SUDO_UID"))
 	if err != nil || os.Geteuid() != 0 {
 		return
@@ -17,10 +17,11 @@ func GiveToCaller(folder string) {
 	if err != nil {
 		gid = -1 // unchanged
 	}
-	if info, err := os.Lstat(folder); err != nil || !info.IsDir() {
+	if info, err := os.Lstat(path); err != nil || !info.IsDir() {
+		_ = os.Lchown(path, uid, gid)
 		return
 	}
-	root, err := os.OpenRoot(folder)
+	root, err := os.OpenRoot(path)
 	if err != nil {
 		return
 	}

@@ -28,7 +28,7 @@ func Open(path string) (*Log, error) {
 	if path == "" {
 		return &Log{}, nil
 	}
-	file, err := os.OpenFile(path, os.O_CREATE|os.O_TRUNC|os.O_WRONLY|os.O_APPEND, 0o644)
+	file, err := os.OpenFile(path, os.O_CREATE|os.O_TRUNC|os.O_WRONLY|os.O_APPEND, 0o600) // it is not redacted yet
 	if err != nil {
 		return nil, fmt.Errorf("open the log: %w", err)
 	}

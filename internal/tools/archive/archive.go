@@ -114,19 +114,21 @@ func (a *Archive) RedactTimeline(t timeline.Timeline) timeline.Timeline {
 // addService also gives the reproducer the paths of the archive. A program from --bin stays out, so only its name remains.
 func (a *Archive) addService(p *campaign.Plan) (err error) {
 	system := &a.Reproducer.System
+	sources := p.AllSources()
+	public := p.Public()
 	if description := campaign.DescriptionPath(p); description != "" {
-		s := &scripts{archive: a, prefix: "service", secrets: p.SecretSources}
+		s := &scripts{archive: a, prefix: "service", secrets: sources}
 		if p.Service.Regressions != "" {
 			s.folders = append(s.folders, p.Service.Regressions)
 		}
 		words := slices.Concat(slices.Sorted(maps.Values(system.Set)), slices.Sorted(maps.Values(system.SetPaths)))
-		if system.Description.Path, err = s.add(description, p.Definition, words); err != nil {
+		if system.Description.Path, err = s.add(description, public.Definition, words); err != nil {
 			return err
 		}
 	}
 	system.FaultFiles = make([]reproducer.Reference, len(p.FaultFiles))
-	for i, file := range p.FaultFiles {
-		s := &scripts{archive: a, prefix: fmt.Sprint("faults-", i+1), secrets: p.SecretSources}
+	for i, file := range public.FaultFiles {
+		s := &scripts{archive: a, prefix: fmt.Sprint("faults-", i+1), secrets: sources}
 		if system.FaultFiles[i].Path, err = s.add(filepath.Join(file.Folder, filepath.Base(file.Name)), file.Text, nil); err != nil {
 			return err
 		}

@@ -21,8 +21,6 @@ import (
 const plainMarker = "REDACTED"
 
 var (
-	// privateKey matches a block of PEM, also in a string of JSON or of a script.
-	privateKey = regexp.MustCompile(`(?s)-----BEGIN [A-Z ]*PRIVATE KEY[A-Z ]*-----(?:.*?-----END [A-Z ]*-----|[\w\s+/=\\]{32,})`)
 	codeName   = regexp.MustCompile(`\.(py|[cm]?[jt]sx?|rb|php|p[lm]|lua|exs?|erl|sql|jq|go|rs|java|kts?|scala|cs|[ch](pp)?|cc|gradle|html?|css)$`)
 	codeStart  = regexp.MustCompile(`^#!.*(python|node|ruby|perl|php|lua|deno|bun)`)
 	quotedWord = regexp.MustCompile(`["'][^\s"']+["']`)
@@ -85,12 +83,7 @@ func newRedaction(p *campaign.Plan, entries []Entry, private []string) *redactio
 func distinct(values []string) []string { return slices.Compact(slices.Sorted(slices.Values(values))) }
 
 func (r *redaction) addSettings(p *campaign.Plan) {
-	found := p.Credentials()
-	values := slices.Concat(slices.Collect(maps.Values(p.Secrets)), found.Values)
-	for _, ofVar := range found.Vars {
-		values = append(values, ofVar...)
-	}
-	for _, value := range values {
+	for _, value := range slices.Concat(slices.Collect(maps.Values(p.Secrets)), p.Credentials().Searched) {
 		if len(value) >= secret.MinSearched {
 			r.values = append(r.values, value)
 		} else {
@@ -136,7 +129,7 @@ func (r *redaction) text(text string, syntax secret.Syntax) string {
 		redactor = r.inProse
 		words = slices.Concat(r.short, r.words)
 	}
-	text = redactor.Text(privateKey.ReplaceAllLiteralString(text, secret.Marker))
+	text = redactor.Text(secret.WithoutPlaceholders(text))
 	return secret.WithoutWords(secret.WithoutLiterals(text, syntax), words)
 }
 

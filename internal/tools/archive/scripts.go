@@ -193,7 +193,7 @@ func (s *scripts) addFile(name string, info fs.FileInfo) {
 		s.leaveOut(name, "it cannot be read")
 		return
 	}
-	if !isProgram(name, content) && privateKey.Match(content) {
+	if !isProgram(name, content) && secret.HasPrivateKey(content) {
 		s.leaveOut(name, "it holds a private key")
 		return
 	}

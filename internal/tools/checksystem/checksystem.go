@@ -76,10 +76,14 @@ const (
 // the end of ctx at once. It returns an *event.StopReason if a node of a service that runs already stays stopped.
 func Run[Result any](ctx context.Context, executable string, t Task, stop <-chan struct{}, handle func(Result)) error {
 	t.WantsProgress = t.Progress != nil
-	running, err := child.Start(ctx, child.Options{
-		Executable: executable, Program: Program, Sandboxed: t.isSandboxed(), Stop: stop, Secrets: t.Secrets, Unredacted: t.logFiles(),
+	options := child.Options{
+		Executable: executable, Program: Program, Sandboxed: t.isSandboxed(), Stop: stop, Secrets: t.Secrets,
 		Images: image.Dirs(t.Images), DataDir: t.DataDir, Marked: t.SharesHost,
-	}, t)
+	}
+	if t.campaign().HasSecrets() { // even if this process is killed
+		options.Temporary = t.logFiles()
+	}
+	running, err := child.Start(ctx, options, t)
 	if err != nil {
 		return err
 	}
@@ -103,6 +107,13 @@ func Run[Result any](ctx context.Context, executable string, t Task, stop <-chan
 	return errors.Join(err, invalid, t.redactLogs())
 }
 
+func (t Task) campaign() runner.Campaign {
+	return runner.Campaign{
+		Selection: t.Selection, Set: t.Set, FaultFiles: t.FaultFiles, Agents: t.Agents, Hosts: t.Hosts, Binary: t.Binary, Images: t.Images,
+		SecretSources: t.SecretSources, Secrets: t.Secrets, Discovery: t.Discovery,
+	}
+}
+
 func (t Task) isSandboxed() bool { return !t.Attached && !t.SharesHost && len(t.Hosts) == 0 }
 
 // Serve returns the child process that runs a task. The function returns the registry of a campaign.
@@ -110,10 +121,7 @@ func Serve(extend func(runner.Campaign) (runner.Registry, error)) cluster.Progra
 	return child.Task(Program, func(ctx context.Context, t Task, parent *child.Parent) error {
 		t.Secrets = parent.Secrets
 		t.redactor = parent.Redactor
-		settings := runner.Campaign{
-			Selection: t.Selection, Set: t.Set, FaultFiles: t.FaultFiles, Agents: t.Agents, Hosts: t.Hosts, Binary: t.Binary, Images: t.Images,
-			SecretSources: t.SecretSources, Secrets: t.Secrets, Discovery: t.Discovery,
-		}
+		settings := t.campaign()
 		t.redactor.LearnDetected(settings.Credentials())
 		r, err := extend(settings)
 		if err != nil {

@@ -60,9 +60,9 @@ func (t Task) removeLogs() (err error) {
 
 // redactLogs runs in the child and in its parent, because either may be killed.
 func (t Task) redactLogs() (err error) {
-	redactor := cmp.Or(t.redactor, t.Secrets.Redactor())
+	redactor := cmp.Or(t.redactor, t.campaign().Redactor())
 	for _, path := range t.logFiles() {
-		if problem := redactor.File(path); !errors.Is(problem, fs.ErrNotExist) {
+		if problem := redactor.Log(path, path); !errors.Is(problem, fs.ErrNotExist) {
 			err = errors.Join(err, problem)
 		}
 	}

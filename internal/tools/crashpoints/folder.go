@@ -10,13 +10,17 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"chaosctl/internal/input/bounded"
+	"chaosctl/internal/input/secret"
 	"chaosctl/internal/input/textfile"
+	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/crashplan"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/sys/durable"
+	"chaosctl/internal/sys/keepdata"
 	"chaosctl/internal/sys/simdisk/drive"
 	"chaosctl/metrics/history"
 )
@@ -41,11 +45,19 @@ type storedRecording struct {
 	Life       cycle.Life
 }
 
-// KeepsRecording reports whether the run can be repeated. A disk image cannot be redacted, so a run with secrets stores none.
-func (t Task) KeepsRecording() bool { return len(t.Campaign.SecretSources) == 0 }
+// HasRecording reports whether the run can be repeated.
+func (t Task) HasRecording() bool {
+	_, err := os.Stat(filepath.Join(t.Dir, recordingFile))
+	return err == nil
+}
 
-// Store writes the task into its folder.
-func (t Task) Store() error { return writeJSON(filepath.Join(t.Dir, taskFile), t) }
+// Store writes the task into its folder, without the credentials of its plan.
+func (t Task) Store(p *runner.Plan) error {
+	public := *p
+	public.Campaign = t.Campaign
+	t.Campaign = public.Public()
+	return writeJSON(filepath.Join(t.Dir, taskFile), t)
+}
 
 // Store writes the report into its folder.
 func (r Report) Store() error { return writeJSON(filepath.Join(r.Dir, crashplan.ReportFile), r) }
@@ -64,11 +76,11 @@ func Open(dir string) (t Task, err error) {
 	if err == nil {
 		err = json.Unmarshal([]byte(text), &t)
 	}
-	if err == nil && !t.KeepsRecording() {
-		return t, fmt.Errorf("%s has no recording, because the disk of the node may hold secret vars: record it again with --seed %v", dir, t.Campaign.Seed)
-	}
 	if err == nil {
 		_, err = os.Stat(filepath.Join(dir, recordingFile))
+	}
+	if err != nil && len(t.Campaign.SecretSources)+len(t.Campaign.CredentialSources) > 0 {
+		return t, fmt.Errorf("%s has no recording, because the disk of the node may hold secrets: record it again with --seed %v", dir, t.Campaign.Seed)
 	}
 	if err != nil {
 		return t, fmt.Errorf("%s is no folder of chaosctl crash-points: %w", dir, err)
@@ -78,18 +90,34 @@ func Open(dir string) (t Task, err error) {
 	return t, err
 }
 
-func writeRecording(dir string, r recording) error {
-	var encoded bytes.Buffer
+// writeRecording stores nothing if the disk may hold a secret, because a disk cannot be redacted. Most applications have a password for
+// their tests, so an undeclared credential must be found on the disk. The node may have compressed it, so only the owner gets such a file.
+func writeRecording(t Task, r recording) error {
+	var encoded, content bytes.Buffer
 	if err := history.Encode(&encoded, history.CycleInfo{Cycle: 1}, &r.History); err != nil {
 		return err
 	}
-	file, err := os.Create(filepath.Join(dir, recordingFile))
+	if err := gob.NewEncoder(&content).Encode(storedRecording{r.Disk, encoded.Bytes(), r.Ready, r.Operations, r.Model, r.Life}); err != nil {
+		return err
+	}
+	isOnDisk := func(value string) bool {
+		return len(value) >= secret.MinSearched && bytes.Contains(content.Bytes(), []byte(value))
+	}
+	if len(t.Campaign.SecretSources) > 0 || slices.ContainsFunc(t.Campaign.Credentials().Searched, isOnDisk) {
+		return nil
+	}
+	mode := os.FileMode(0o644)
+	if t.Campaign.HasSecrets() {
+		mode = 0o600
+	}
+	file, err := os.OpenFile(filepath.Join(t.Dir, recordingFile), os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode)
 	if err != nil {
 		return err
 	}
+	keepdata.GiveToCaller(file.Name())
 	packed, _ := gzip.NewWriterLevel(file, gzip.BestSpeed) // the level is valid
-	stored := storedRecording{r.Disk, encoded.Bytes(), r.Ready, r.Operations, r.Model, r.Life}
-	return errors.Join(gob.NewEncoder(packed).Encode(stored), packed.Close(), file.Close())
+	_, err = content.WriteTo(packed)
+	return errors.Join(err, packed.Close(), file.Close())
 }
 
 // restore gives a test the stored recording. The workload runs again, so that the adapter learns the keys.

@@ -38,8 +38,8 @@ func (s *sweep) workDir(place lab.Kind) string {
 }
 
 func (s *sweep) begin(recorded recording, trials int, limit string) error {
-	if !s.task.IsRepeat && s.task.KeepsRecording() {
-		if err := writeRecording(s.task.Dir, recorded); err != nil {
+	if !s.task.IsRepeat {
+		if err := writeRecording(s.task, recorded); err != nil {
 			return err
 		}
 	}

@@ -14,6 +14,8 @@ import (
 
 	"github.com/compose-spec/compose-go/v2/types"
 	"github.com/go-viper/mapstructure/v2"
+
+	"chaosctl/internal/input/secret"
 )
 
 // Options say what to load.
@@ -170,7 +172,27 @@ func (l *loader) project(model mapping) *Project {
 		l.notef("%s of %s is ignored", key, strings.Join(l.ignored[key], ", "))
 	}
 	p.Variables, p.Notes = slices.Sorted(maps.Keys(l.used)), slices.Compact(slices.Sorted(slices.Values(l.notes)))
+	p.Credentials = l.hiddenCredentials(p)
 	return p
+}
+
+// hiddenCredentials finds variables such as API_TOKEN in "command: serve ${API_TOKEN}".
+func (l *loader) hiddenCredentials(p *Project) (entries []string) {
+	values := map[string]string{}
+	for _, name := range p.Variables {
+		values[name], _ = l.value(name)
+	}
+	inServices := secret.Detect(secret.Settings{Compose: p.Encode()}).Searched
+	byName := secret.Detect(secret.Settings{Set: values})
+	for _, name := range p.Variables {
+		isHidden := func(value string) bool {
+			return strings.Contains(values[name], value) && !slices.Contains(inServices, value)
+		}
+		if slices.ContainsFunc(byName.Searched, isHidden) {
+			entries = append(entries, name+"="+values[name])
+		}
+	}
+	return entries
 }
 
 // decode sets fields of a service one by one, so that a mistake has its place.

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
+	"chaosctl/internal/input/secret"
 	"chaosctl/internal/sys/container"
 	"chaosctl/internal/sys/lifecycle"
 )
@@ -20,6 +20,8 @@ type Project struct {
 	Services  []Service `json:"services"`            // in the order of the file
 	Variables []string  `json:"variables,omitempty"` // the names that the files use
 	Notes     []string  `json:"notes,omitempty"`     // about ignored keys
+	// Credentials has NAME=VALUE for each variable whose value only that name shows to be a credential. So a campaign withholds it.
+	Credentials []string `json:"credentials,omitempty"`
 }
 
 // Service is a service with at least one replica. Its paths in the folder of the description are relative, because a worker has a copy.
@@ -116,9 +118,6 @@ func (p *Project) StartTime() (longest time.Duration) {
 	return longest
 }
 
-// Placeholder returns the text that stands for a secret var until Decode.
-func Placeholder(name string) string { return "chaosctl-secret-" + name + "-value" }
-
 // Encode returns the project as a campaign stores it.
 func (p *Project) Encode() string {
 	text, _ := json.Marshal(p) // it has only strings and numbers
@@ -126,14 +125,9 @@ func (p *Project) Encode() string {
 }
 
 // Decode returns a stored project with absolute paths, and with the values of secret vars.
-func Decode(text, folder string, secrets map[string]string) (*Project, error) {
-	var pairs []string
-	for name, value := range secrets {
-		quoted, _ := json.Marshal(value) // a string is always valid
-		pairs = append(pairs, Placeholder(name), string(quoted[1:len(quoted)-1]))
-	}
+func Decode(text, folder string, secrets secret.Values) (*Project, error) {
 	p := &Project{}
-	if err := json.Unmarshal([]byte(strings.NewReplacer(pairs...).Replace(text)), p); err != nil {
+	if err := json.Unmarshal([]byte(secrets.Reveal(secret.Settings{Compose: text}).Compose), p); err != nil {
 		return nil, fmt.Errorf("the stored services are damaged: %w", err)
 	}
 	for _, s := range p.Services {
