@@ -55,6 +55,16 @@ func (p suiteProvider) SuitePorts(nodes int) (ports []suite.Port) {
 	return ports
 }
 
+// RedisNodes implements suite.Provider.
+func (p suiteProvider) RedisNodes(nodes int) (found []int) {
+	for node := range nodes {
+		if section, _ := p.topology.node(node); section.system == redisSystem {
+			found = append(found, node)
+		}
+	}
+	return found
+}
+
 // SuiteVariables implements suite.Provider.
 func (p suiteProvider) SuiteVariables(primary cluster.NodeConfig) (env []string, err error) {
 	texts := p.topology.up.Env

@@ -148,9 +148,10 @@ func decoy(t *testing.T, network, address string, connections *atomic.Int32) net
 	return server.Addr()
 }
 
+// withoutNamespaces precedes a command. The inner namespace gives the user's number back, because PostgreSQL refuses to run as root.
+const withoutNamespaces = `unshare --map-root-user sh -c 'echo 1 >/proc/sys/user/max_user_namespaces && exec unshare --map-user=1000 --map-group=1000 "$@"' - `
+
 func TestServersOfTheHostGetNoConnection(t *testing.T) {
-	// The inner namespace gives the user's number back, because PostgreSQL refuses to run as root.
-	const withoutNamespaces = `unshare --map-root-user sh -c 'echo 1 >/proc/sys/user/max_user_namespaces && exec unshare --map-user=1000 --map-group=1000 "$@"' - `
 	for name, prefix := range map[string]string{"namespaces": "", "none": withoutNamespaces} {
 		t.Run(name, func(t *testing.T) {
 			h := newHome(t, false, "")

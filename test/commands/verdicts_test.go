@@ -20,7 +20,7 @@ func TestVerdicts(t *testing.T) {
 	}{
 		{"in place", "", sh("echo new >settings"), fail, "settings is empty (old: 4 bytes, new: 4 bytes)"},
 		{"careful", "", sh(careful), pass, "recovers from a journal"},
-		{"careful with a check", "", keepsSuccess + sh(careful), pass, "network requests"},
+		{"careful with a check", "", keepsSuccess + sh(careful), pass, "its connections to servers are refused"},
 		{"random name", "", sh(`t=$(mktemp -p .) && echo new >$t && sync $t && mv $t settings`), pass, ""},
 		{"through TMPDIR", "", sh(`t=$(mktemp) && echo new >$t && sync $t && mv $t settings`), pass, ""},
 		{"through TMPDIR without a sync", "", sh(`t=$(mktemp) && echo new >$t && mv $t settings`), fail, "keeping names"},

@@ -27,7 +27,7 @@ func TestUpRunsAnExistingSuiteWithoutNamespaces(t *testing.T) {
 	const script = `pytest test_suite.py -k 'not sandbox' && pytest -q test_deposit.py`
 	r := w.runCommand(t, w.confinedUser(t, "up", "--system", "suite.yaml", "--", "sh", "-c", script))
 	r.wantStatus(t, 1)
-	wantPrinted(t, r, "localhost is the real host", "8 passed", "[blind] - assert 200 == 100", "1 failed, 1 passed")
+	wantPrinted(t, r, "using the plain lab", "8 passed", "[blind] - assert 200 == 100", "1 failed, 1 passed")
 }
 
 func TestUpFailsAScriptThatNeverReachesTheCluster(t *testing.T) {
@@ -83,6 +83,8 @@ func TestPytestStartsItsClusters(t *testing.T) {
 		if clusters := slices.Compact(slices.Sorted(slices.Values(addresses))); len(clusters) != 2 {
 			t.Errorf("%s: the processes have the addresses %v, want one for each worker", lab, addresses)
 		}
+
+		w.runCommand(t, pytest("test_localhost.py")).wantStatus(t, 0)
 
 		p := w.startCommand(t, pytest("test_hang.py"))
 		await(t, "the node is paused", func() bool { return syscall.Access(filepath.Join(w.dir, "paused"), 0) == nil })

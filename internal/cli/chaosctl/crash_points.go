@@ -46,10 +46,10 @@ func crashPointsCommand(env Env) *cli.Command {
 gives the system calls on files a power cut, a kill, an error and a full disk. After each, the node must start
 with all that it has acknowledged. With the FOLDER of an earlier run, it uses that recording again.
 
-With a COMMAND, it runs that many times in the current folder, and discards all its changes of files. It tries
-Ctrl-C, a kill and a power cut at the system calls that change a file, a full disk at those that need space, and
-an error at each sync. Of many alike calls, it tries a sample. The result goes to ~/.cache/chaosctl, unless --out
-is given.
+With a COMMAND, it runs that many times in the current folder, discards all its changes of files, and refuses its
+connections to servers outside the run. It tries Ctrl-C, a kill and a power cut at the system calls that change a
+file, a full disk at those that need space, and an error at each sync. Of many alike calls, it tries a sample. The
+result goes to ~/.cache/chaosctl, unless --out is given.
 
 With --system and a COMMAND, such as a migration or a batch job, the command can reach only a new cluster. Around
 each commit, it is killed, loses its connection or gets an error. Its next run must succeed, and leave the schema

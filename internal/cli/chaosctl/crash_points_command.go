@@ -20,7 +20,6 @@ import (
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/catalog"
 	"chaosctl/internal/runner/cycle"
-	"chaosctl/internal/sys/confine"
 	"chaosctl/internal/tools/crashcommand"
 	"chaosctl/internal/tools/up"
 	"chaosctl/metrics"
@@ -39,7 +38,7 @@ type commandSweeper struct{ Env }
 func commandSweepFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: flagCheckCommand, DefaultText: "the result of undisturbed runs", Usage: "after each fault of a command, the shell `SCRIPT` must pass; $" + crashcommand.SucceededVariable + " is 1 if the command had reported success, else 0"},
-		&cli.StringSliceFlag{Name: flagAllow, Usage: "let a command and its check really change `PATH`, outside the current folder"},
+		&cli.StringSliceFlag{Name: flagAllow, Usage: "let a command and its check really use `TARGET`: a server as HOST:PORT or as the path of its socket, or files outside the current folder"},
 		&cli.StringSliceFlag{Name: flagIgnore, Usage: "do not judge the files of a command at or below `PATH`, which may have * and ?; with --system, a TABLE or a TABLE.COLUMN"},
 		&cli.StringSliceFlag{Name: flagKnown, Usage: "let the problems of a command in `FILE` not fail it"},
 		&cli.BoolFlag{Name: flagNoOverlay, DisableDefaultText: true, Usage: "run a command in a copy of the current folder, without namespaces"},
@@ -114,11 +113,8 @@ func applySweepFlag(c *cli.Context, name string, t *crashcommand.Task) (err erro
 			return errors.New("the script is empty")
 		}
 	case flagAllow:
-		for _, path := range c.StringSlice(name) {
-			if path = crashcommand.Resolve(path); confine.Contains(t.Source, path) {
-				return fmt.Errorf("%s is in the folder that chaosctl tests, which never changes", path)
-			}
-			t.Allowed = append(t.Allowed, path)
+		for _, target := range c.StringSlice(name) {
+			err = errors.Join(err, t.Allow(target))
 		}
 	case flagIgnore:
 		for _, pattern := range c.StringSlice(name) {
@@ -261,9 +257,12 @@ func (env commandSweeper) sweepCommand(c *cli.Context, task crashcommand.Task, e
 func (env commandSweeper) announceSweep(task crashcommand.Task) {
 	fmt.Fprintf(env.Stderr, "Testing %s in %s\n", oneLine(task.CommandLine()), oneLine(task.Source))
 	if task.System == "" {
-		fmt.Fprintln(env.Stderr, "The command runs many times, with its network requests.")
+		fmt.Fprintln(env.Stderr, "The command runs many times, and its connections to servers are refused.")
 	} else {
 		fmt.Fprintf(env.Stderr, "The command runs many times, and can reach only a new cluster of %s.\n", oneLine(filepath.Base(task.System)))
+	}
+	if len(task.AllowedServers) > 0 {
+		fmt.Fprintf(env.Stderr, "As an exception, each run may really reach %s\n", oneLine(strings.Join(task.AllowedServers, ", ")))
 	}
 	if len(task.Allowed) > 0 {
 		fmt.Fprintf(env.Stderr, "Each run may really change %s\n", oneLine(strings.Join(task.Allowed, ", ")))
@@ -317,8 +316,6 @@ func (env commandSweeper) commandSweepProgress(isQuiet bool) func(crashcommand.P
 			fmt.Fprintln(env.Stderr, "An overlay discards its changes of files.")
 		case p.Place == crashcommand.InCopy:
 			fmt.Fprintln(env.Stderr, "It runs in a copy of that folder.")
-		case len(p.Servers) > 0:
-			fmt.Fprintln(env.Stderr, "warning:", oneLine(crashcommand.ServerWarning(p.Servers)))
 		case !isQuiet && time.Since(last) >= interval:
 			last = time.Now()
 			fmt.Fprintf(env.Stderr, "%d of %d crash points\n", p.Checked, p.Total)

@@ -85,7 +85,7 @@ func CampaignErrors() []ErrorHelp {
 	}, {
 		Code: codeNotReached, Statuses: []int{ExitInconclusive},
 		Cause:  "The command of `chaosctl up` has started faults and succeeded, but has never connected to a node. It may use another server.",
-		Remedy: "[Give it the address](up.md#the-command) of the node. Without a sandbox, localhost is the real host.",
+		Remedy: "[Give it the address](up.md#the-command) of the node.",
 	}, {
 		Code: codeWriteRefused, Statuses: []int{ExitInconclusive},
 		Cause:  "The service started, but refused the writes of the warm-up.",

@@ -2,8 +2,8 @@
 //
 // A seccomp filter shows each call to this process before it runs. A Border decides about it, so that a stopped change has a name. Where
 // the kernel has Landlock, that also stops a removal, creation or truncation whose path another thread replaces meanwhile.
-// The same filter withholds signals for other processes. It names the servers that a command talks to, or else keeps it from all but those
-// of a Gateway.
+// The same filter withholds signals for other processes. It keeps a command from all servers but its own, and those in its Reach.
+// StartGuarded applies only that last part.
 // This guards against accidents, and not against hostile programs.
 package confine
 
@@ -26,8 +26,7 @@ type Border struct {
 	IsProtected func(*unix.Stat_t) bool
 	// Overlay may be nil. What it discards is writable, even in the protected folder.
 	Overlay Overlay
-	// Gateway may be nil. Otherwise commands reach only its servers, and those that they have started.
-	Gateway Gateway
+	Reach
 }
 
 // Overlay stands between commands and the host's files.

@@ -15,61 +15,66 @@ import (
 	"chaosctl/internal/sys/seccomp"
 )
 
-// Gateway leads to the only servers that a command may reach.
+// Gateway leads to the servers that stand in for those of the host.
 //
-// Suppose that a command connects to localhost:5432, where the user's real PostgreSQL listens. That call never runs. The supervisor
+// Suppose that a command connects to localhost:5432, where the user's real PostgreSQL listens. That call never runs. The guard
 // makes a pair of connected sockets instead, puts one in place of the command's descriptor, and hands the other to the gateway. The command
 // sees a connection that has succeeded. This needs no namespace, and works alike for /run/postgresql/.s.PGSQL.5432.
 type Gateway interface {
-	// Route takes an internet address or else the path of a Unix socket. It returns nil, or a function that begins to serve a connection.
-	Route(address netip.AddrPort, path string) func(*net.TCPConn)
+	// Route returns a function that begins to serve a connection. That is nil if the destination is known, but refuses connections.
+	Route(Destination) (serve func(*net.TCPConn), isKnown bool)
 }
 
-// guard decides about a call with an address. Whatever it does not know fails.
-func (s *Supervisor) guard(call seccomp.Call, p peer) seccomp.Decision {
-	descriptor := int(int32(call.Args[0]))
-	isConnect := call.Number == unix.SYS_CONNECT
-	if serve := s.border.Gateway.Route(p.internet, p.written); serve != nil && isConnect {
-		if isStreamSocket(call.PID, descriptor) {
-			return divert(call.PID, descriptor, p.family, serve)
-		}
-		return seccomp.Decision{Errno: unix.ENETUNREACH} // getaddrinfo connects for datagrams, only to sort addresses
+// Destination is an address for TCP, or else the path of a Unix socket, which need not exist.
+type Destination struct {
+	Address netip.AddrPort
+	IsLocal bool // the address is one of this host
+	Path    string
+	Thread  int // that connects
+}
+
+func (g *guard) route(call seccomp.Call, family int, to Destination) (_ seccomp.Decision, isRouted bool) {
+	if g.reach.Gateway == nil {
+		return seccomp.Decision{}, false
 	}
-	hasAddress := p.isUnknown || p.String() != ""
-	owner := p.owner(s.launcher.Process.Pid, s.hasCreated)
+	to.Thread = call.PID
+	serve, isKnown := g.reach.Gateway.Route(to)
 	switch {
-	case !hasAddress, owner == ownRun, p.path != "" && p.isLookupOrLog():
-		s.reveal(p.path)
-		return seccomp.Decision{}
-	case p.written != "" && p.path == "":
-		return seccomp.Decision{Errno: unix.ENOENT}
-	case p.internet.IsValid() && p.internet.Port() == 0:
-		return seccomp.Decision{Errno: unix.ENETUNREACH}
+	case !isKnown:
+		return seccomp.Decision{}, false
+	case serve == nil:
+		return seccomp.Decision{Errno: unix.ECONNREFUSED}, true
+	case call.Number != unix.SYS_CONNECT: // as on a host without TCP Fast Open
+		return seccomp.Decision{Errno: unix.EOPNOTSUPP}, true
 	}
-	s.contacts.Refused = withNew(s.contacts.Refused, p.String())
-	return seccomp.Decision{Errno: unix.ECONNREFUSED}
+	return replaceSocket(call, func() (int, error) {
+		theirs, ours, err := connectedPair(family)
+		if err == nil {
+			serve(ours)
+		}
+		return theirs, err
+	}), true
 }
 
-func isStreamSocket(thread, descriptor int) bool {
+func isUDPSocket(thread, descriptor int) bool {
 	name := make([]byte, 32)
 	size, _ := unix.Getxattr(fmt.Sprintf("/proc/%d/fd/%d", thread, descriptor), "system.sockprotoname", name)
-	protocol := unix.ByteSliceToString(name[:max(size, 0)])
-	return strings.Contains(protocol, "TCP") || strings.HasPrefix(protocol, "UNIX")
+	return strings.HasPrefix(string(name[:max(size, 0)]), "UDP")
 }
 
-// divert ends a connect with a socket whose other end a function serves.
-func divert(thread, descriptor, family int, serve func(*net.TCPConn)) seccomp.Decision {
-	flags, err := descriptorFlags(thread, descriptor)
+// replaceSocket ends a connect with a socket that a function has connected.
+func replaceSocket(call seccomp.Call, connect func() (int, error)) seccomp.Decision {
+	flags, err := descriptorFlags(call.PID, descriptorOf(call))
 	if err != nil {
 		return seccomp.Decision{Errno: unix.EBADF}
 	}
-	theirs, ours, err := connectedPair(family)
+	socket, err := connect()
 	if err != nil {
 		return seccomp.Decision{Errno: unix.ENOBUFS}
 	}
-	serve(ours)
-	_ = unix.SetNonblock(theirs, flags&unix.O_NONBLOCK != 0) // the socket is open
-	replacement := seccomp.Replacement{File: os.NewFile(uintptr(theirs), "socket"), Descriptor: descriptor, CloseOnExec: flags&unix.O_CLOEXEC != 0}
+	file := os.NewFile(uintptr(socket), "socket")
+	_ = unix.SetNonblock(socket, flags&unix.O_NONBLOCK != 0) // the socket is open
+	replacement := seccomp.Replacement{File: file, Descriptor: descriptorOf(call), CloseOnExec: flags&unix.O_CLOEXEC != 0}
 	return seccomp.Decision{Skips: true, Replace: &replacement}
 }
 

@@ -31,7 +31,7 @@ func straySignal(call seccomp.Call, signal unix.Signal, launcher int) string {
 		name = fmt.Sprint("signal ", int(signal))
 	}
 	switch {
-	case signal == 0, receiver == 0, receiver == launcher && isThreadOf(call.PID, launcher):
+	case signal == 0, receiver == 0, receiver == launcher && ProcessOf(call.PID) == launcher:
 		return ""
 	case receiver == -1:
 		return name + " to all processes"
@@ -46,9 +46,10 @@ func straySignal(call seccomp.Call, signal unix.Signal, launcher int) string {
 	return ""
 }
 
-func isThreadOf(thread, pid int) bool {
-	own, _ := numberIn(fmt.Sprintf("/proc/%d/status", thread), "Tgid")
-	return own == pid
+// ProcessOf returns the pid of a thread, or 0 if it has ended.
+func ProcessOf(thread int) int {
+	pid, _ := numberIn(fmt.Sprintf("/proc/%d/status", thread), "Tgid")
+	return pid
 }
 
 func inGroup(group int) func(int) bool {

@@ -46,8 +46,7 @@ func streamOf(descriptor int) (relay.Stream, error) {
 
 // tcpPair listens only for a moment, and accepts no other client.
 func tcpPair(family int) (theirs int, ours *net.TCPConn, err error) {
-	loopback := netip.AddrFrom4([4]byte{127, 0, 0, 1})
-	listener, err := net.ListenTCP("tcp4", net.TCPAddrFromAddrPort(netip.AddrPortFrom(loopback, 0)))
+	listener, err := net.ListenTCP("tcp4", net.TCPAddrFromAddrPort(netip.AddrPortFrom(loopback(), 0)))
 	if err != nil {
 		return 0, nil, err
 	}
@@ -56,10 +55,12 @@ func tcpPair(family int) (theirs int, ours *net.TCPConn, err error) {
 	if err != nil {
 		return 0, nil, err
 	}
+	// The options that the command has set are lost with its socket. Nearly all drivers set this one.
+	_ = unix.SetsockoptInt(theirs, unix.IPPROTO_TCP, unix.TCP_NODELAY, 1)
 	ownPort, err := connectTo(theirs, family, listener.Addr().(*net.TCPAddr).AddrPort())
 	for err == nil {
 		ours, err = listener.AcceptTCP()
-		if err == nil && ours.RemoteAddr().(*net.TCPAddr).AddrPort() == netip.AddrPortFrom(loopback, ownPort) {
+		if err == nil && ours.RemoteAddr().(*net.TCPAddr).AddrPort() == netip.AddrPortFrom(loopback(), ownPort) {
 			return theirs, ours, nil
 		} else if err == nil {
 			relay.Reset(ours)
@@ -75,8 +76,7 @@ func connectTo(socket, family int, to netip.AddrPort) (port uint16, err error) {
 		target = &unix.SockaddrInet6{Addr: to.Addr().As16(), Port: int(to.Port())}
 		_ = unix.SetsockoptInt(socket, unix.IPPROTO_IPV6, unix.IPV6_V6ONLY, 0) // the connect reports a failure
 	}
-	// The options that the command has set are lost with its socket. Nearly all drivers set this one.
-	if err := errors.Join(unix.SetsockoptInt(socket, unix.IPPROTO_TCP, unix.TCP_NODELAY, 1), unix.Connect(socket, target)); err != nil {
+	if err := unix.Connect(socket, target); err != nil {
 		return 0, err
 	}
 	switch own, err := unix.Getsockname(socket); own := own.(type) {

@@ -4,7 +4,6 @@ import (
 	"encoding/gob"
 	"errors"
 	"fmt"
-	"math"
 	"os"
 	"os/exec"
 	"slices"
@@ -29,6 +28,7 @@ type Hook func(*filecall.Access) seccomp.Decision
 // Supervisor runs one command after the other within a border.
 type Supervisor struct {
 	border   Border
+	guard    *guard
 	decoder  *filecall.Decoder
 	launcher *exec.Cmd
 	requests *gob.Encoder
@@ -40,15 +40,13 @@ type Supervisor struct {
 	mu       sync.Mutex // guards the fields below
 	hook     Hook       // nil between commands
 	contacts Contacts
-	created  map[string]bool // the paths of the command's own sockets
 }
 
 // Contacts are the attempts of a command to reach beyond its run.
 type Contacts struct {
 	Violations []Violation
-	Servers    []string // their addresses
-	Refused    []string // the addresses beyond a Gateway
-	Signals    []string // that were not sent
+	Connections
+	Signals []string // that were not sent
 }
 
 // New returns a supervisor, which must be closed. This executable must dispatch Launcher and diskcalls.Command.
@@ -70,10 +68,8 @@ func New(border Border) (*Supervisor, error) {
 	}
 	s := &Supervisor{border: border, decoder: filecall.NewDecoder("/"), launcher: cmd, requests: gob.NewEncoder(in), replies: gob.NewDecoder(out)}
 	s.signalArguments = signalArguments()
-	matches := []seccomp.Match{
-		{Number: unix.SYS_CONNECT}, {Number: unix.SYS_SENDTO, Argument: addressArgument, AnyBit: math.MaxUint32},
-		{Number: unix.SYS_SENDMSG}, {Number: unix.SYS_SENDMMSG},
-	}
+	s.guard = newGuard(border.Reach, s.reveal)
+	matches := socketCalls()
 	for number := range s.signalArguments {
 		matches = append(matches, seccomp.Match{Number: uint32(number)})
 	}
@@ -86,6 +82,7 @@ func (s *Supervisor) Close() {
 	procs.KillTrees(s.launcher.Process.Pid)
 	_ = s.launcher.Wait() // it was killed
 	s.stop()
+	s.guard.close()
 }
 
 func (s *Supervisor) decide(call seccomp.Call) seccomp.Decision {
@@ -100,19 +97,15 @@ func (s *Supervisor) decide(call seccomp.Call) seccomp.Decision {
 		s.contacts.Signals = withNew(s.contacts.Signals, stray)
 		return seccomp.Decision{Skips: stray != ""}
 	}
-	if namesPeer(call.Number) && s.border.Gateway != nil {
-		return s.guard(call, peerOf(call))
-	}
-	if namesPeer(call.Number) {
-		s.connect(peerOf(call))
-		return seccomp.Decision{}
+	if isSocketCall(call.Number) && call.Number != unix.SYS_BIND {
+		return s.guard.decide(call)
 	}
 	a := s.decoder.Access(call.PID, call.Number, call.Args)
 	if v, isViolation := s.border.violation(&a); isViolation {
 		return s.refuse(v)
 	}
-	if call.Number == unix.SYS_BIND && a.Errno == 0 && len(a.Targets) > 0 && s.hook != nil {
-		s.created[a.Targets[0].Path] = true
+	if call.Number == unix.SYS_BIND { // it may also create a file
+		s.guard.decide(call)
 	}
 	if len(a.Targets) == 1 && a.Targets[0].Is(unix.S_IFIFO) && isStream(&a, a.Targets[0]) && !Contains(s.border.Protected, a.Targets[0].Path) {
 		s.reveal(a.Targets[0].Path)
@@ -123,13 +116,6 @@ func (s *Supervisor) decide(call seccomp.Call) seccomp.Decision {
 	}
 	return s.hook(&a)
 }
-
-func (s *Supervisor) connect(p peer) {
-	s.reveal(p.path)
-	s.contacts.Servers = withNew(s.contacts.Servers, p.server(s.launcher.Process.Pid, s.hasCreated))
-}
-
-func (s *Supervisor) hasCreated(path string) bool { return s.created[path] }
 
 func (s *Supervisor) reveal(path string) {
 	if s.border.Overlay != nil && path != "" {
@@ -158,8 +144,8 @@ func (s *Supervisor) setHook(hook Hook) Contacts {
 	defer s.mu.Unlock()
 	s.hook = hook
 	contacts := s.contacts
+	contacts.Connections = s.guard.take()
 	s.contacts = Contacts{}
-	s.created = map[string]bool{}
 	return contacts
 }
 

@@ -26,6 +26,15 @@ const maxLinks = 40
 // Resolve follows an absolute path as the kernel does for a thread. The kernel cannot do that for this process: /dev/stderr leads through
 // /proc/self, and so to another file for each caller.
 func Resolve(thread int, path string, followsLast bool) (Target, error) {
+	return resolve(thread, "", path, followsLast)
+}
+
+// ResolveInOwnRoot is Resolve for a thread that may have other mounts than this process. It follows all links.
+func ResolveInOwnRoot(thread int, path string) (Target, error) {
+	return resolve(thread, procPath(thread, "root"), path, true)
+}
+
+func resolve(thread int, root, path string, followsLast bool) (Target, error) {
 	dir := "/"
 	for links := 0; links <= maxLinks; {
 		name, rest, hasSlash := strings.Cut(strings.TrimLeft(path, "/"), "/")
@@ -34,7 +43,11 @@ func Resolve(thread int, path string, followsLast bool) (Target, error) {
 		}
 		isLast := strings.Trim(rest, "/") == ""
 		t := Target{Path: filepath.Join(dir, name)}
-		err := unix.Lstat(t.Path, &t.Stat)
+		visible := t.Path
+		if !strings.HasPrefix(t.Path, "/proc/") { // the number of the thread holds only in this /proc
+			visible = root + t.Path
+		}
+		err := unix.Lstat(visible, &t.Stat)
 		t.Exists = err == nil
 		follows := t.Is(unix.S_IFLNK) && (followsLast || hasSlash)
 		switch {
@@ -49,7 +62,7 @@ func Resolve(thread int, path string, followsLast bool) (Target, error) {
 		case isLast && strings.HasPrefix(dir, "/proc/"):
 			return openTarget(t.Path)
 		}
-		if path, err = os.Readlink(t.Path); err != nil {
+		if path, err = os.Readlink(visible); err != nil {
 			return t, err
 		}
 		if filepath.IsAbs(path) {

@@ -24,6 +24,9 @@ type Listener struct {
 	inode string
 }
 
+// Inode returns the number in the link socket:[N] of each descriptor of the listener.
+func (l Listener) Inode() string { return l.inode }
+
 // Socket states in /proc/net/tcp and /proc/net/udp.
 const (
 	stateListening   = "0A"

@@ -76,7 +76,10 @@ func installBest(o Options) (kind byte, listener int, err error) {
 	if o.IsOptional {
 		return unfiltered, 0, err
 	}
-	if listener, err = install(program, 0, mayBreakSudo); err != nil {
+	listener, err = install(program, 0, mayBreakSudo)
+	if errors.Is(err, unix.EBUSY) {
+		return unfiltered, 0, fmt.Errorf("another program filters them already, as chaosctl up does without --allow all: %w", err)
+	} else if err != nil {
 		return unfiltered, 0, err
 	}
 	return interruptible, listener, nil

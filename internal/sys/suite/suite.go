@@ -16,6 +16,8 @@ type Port struct {
 type Provider[Config any] interface {
 	// SuitePorts returns the further ports in a cluster of a size.
 	SuitePorts(nodes int) []Port
+	// RedisNodes returns those that run the installed Redis, on whichever port.
+	RedisNodes(nodes int) []int
 	// SuiteVariables returns entries NAME=VALUE for the environment of the suite. The node has the addresses that the suite must use.
 	SuiteVariables(primary Config) ([]string, error)
 }

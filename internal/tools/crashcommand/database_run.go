@@ -72,7 +72,8 @@ func (d *databaseSweep) runCommand(ctx context.Context, p Point, log *requestLog
 	if r.state, err = sqlstate.Read(ctx, servers); err != nil {
 		return nil, fmt.Errorf("read the database: %w", err)
 	}
-	return r, d.addContacts(x)
+	d.report.addContacts(x)
+	return r, nil
 }
 
 // ruleOf hits the one request that the log finds. A kill ends all processes before they can notice the lost connection.

@@ -33,6 +33,13 @@ func (d *databaseSweep) hasCommittedAll(o outcome) bool {
 // judge fills in the evidence and the verdict of a point.
 func (d *databaseSweep) judge(p Point, o outcome) Point {
 	p.observeOutcome(o)
+	d.addRun(&p, o.disturbed.execution)
+	if o.next != nil {
+		d.addRun(&p, o.next.execution)
+	}
+	if o.check != nil {
+		d.addRun(&p, o.check)
+	}
 	isSecondRun := d.hasCommittedAll(o)
 	differences := d.differences(&p, o, isSecondRun)
 	for _, difference := range differences[:min(len(differences), maxListed)] {
@@ -53,6 +60,10 @@ func (d *databaseSweep) judge(p Point, o outcome) Point {
 		p.Problems = []Problem{{Signature: failedCheck, Reason: failedCheck + " (" + p.CheckEnding + ")" + lastLine(p.CheckOutput)}}
 	case o.check == nil:
 		p.Problems = problemsOf(differences, p.HasSucceeded)
+	}
+	if len(p.Problems) > 0 && len(p.refused) > 0 {
+		doubt = refusedReason(p.refused) + "; without that server, " + p.Problems[0].Reason
+		p.Problems = nil
 	}
 	switch {
 	case doubt != "":

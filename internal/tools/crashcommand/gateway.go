@@ -2,18 +2,14 @@ package crashcommand
 
 import (
 	"context"
-	"fmt"
 	"net"
-	"net/netip"
-	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"chaosctl/internal/sys/confine"
 	"chaosctl/internal/sys/proxy"
-	"chaosctl/internal/sys/sqlstate"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/internal/tools/up"
 )
@@ -58,62 +54,24 @@ func (p *passage) close(ctx context.Context) {
 const sessionPatience = 5 * time.Second
 
 // Route implements confine.Gateway.
-func (g *gateway) Route(address netip.AddrPort, path string) func(*net.TCPConn) {
-	node, isFound := g.nodeAt(address)
-	if path != "" {
-		node, isFound = g.nodeAtSocket(filepath.Base(path))
+func (g *gateway) Route(to confine.Destination) (serve func(*net.TCPConn), isKnown bool) {
+	route, _ := g.cluster.Routes.Find(to)
+	if node := slices.Index(g.cluster.Addresses, to.Address.String()); node >= 0 {
+		route = up.Route{Node: node, Address: g.cluster.Addresses[node]}
 	}
-	if !isFound {
-		return nil
+	if route.Address == "" {
+		return nil, false
 	}
 	p := g.current.Load()
 	dial := func(ctx context.Context) (*net.TCPConn, error) {
-		conn, err := new(net.Dialer).DialContext(ctx, "tcp", g.cluster.Addresses[node])
+		conn, err := new(net.Dialer).DialContext(ctx, "tcp", route.Address)
 		tcp, _ := conn.(*net.TCPConn)
 		return tcp, err
 	}
 	return func(client *net.TCPConn) {
 		p.wasUsed.Store(true)
-		p.connections.Go(func() { p.proxy.Relay(client, proxy.Link{From: commandNode, To: node}, dial) })
-	}
-}
-
-func (g *gateway) nodeAt(address netip.AddrPort) (node int, isFound bool) {
-	if node := slices.Index(g.cluster.Addresses, address.String()); node >= 0 {
-		return node, true
-	}
-	if host := address.Addr(); !host.IsLoopback() && !host.IsUnspecified() {
-		return 0, false
-	}
-	return g.nodeAtPort(int(address.Port()))
-}
-
-// nodeAtPort also knows the default port of an engine, because a description may publish another one.
-func (g *gateway) nodeAtPort(port int) (node int, isFound bool) {
-	if node, isFound := g.cluster.Localhost[port]; isFound {
-		return node, true
-	}
-	return g.onlyServer(map[int]sqlstate.Engine{5432: sqlstate.PostgreSQL, 3306: sqlstate.MySQL}[port])
-}
-
-// nodeAtSocket goes by the usual names, in any folder.
-func (g *gateway) nodeAtSocket(name string) (node int, isFound bool) {
-	var port int
-	if _, err := fmt.Sscanf(name, ".s.PGSQL.%d", &port); err == nil {
-		return g.nodeAtPort(port)
-	}
-	if stem, isSocket := strings.CutSuffix(name, ".sock"); isSocket && slices.Contains([]string{"mysql", "mysqld", "mariadb", "mariadbd"}, stem) {
-		return g.onlyServer(sqlstate.MySQL)
-	}
-	return 0, false
-}
-
-func (g *gateway) onlyServer(engine sqlstate.Engine) (node int, isFound bool) {
-	servers := slices.DeleteFunc(slices.Clone(g.cluster.Servers), func(s sqlstate.Server) bool { return s.Engine != engine })
-	if len(servers) != 1 {
-		return 0, false
-	}
-	return servers[0].Node, true
+		p.connections.Go(func() { p.proxy.Relay(client, proxy.Link{From: commandNode, To: route.Node}, dial) })
+	}, true
 }
 
 // links returns those to the databases.

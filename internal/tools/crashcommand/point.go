@@ -58,9 +58,10 @@ type Point struct {
 	incomplete     []string          // new files
 	rerun          *rerun            // nil if the command has not run again
 	stopped        []confine.Violation
-	doubt          string // why it cannot pass
-	wasCutShort    bool   // chaosctl has killed it after a milder fault
-	hasHung        bool   // its first process was killed at a limit
+	refused        []string // the servers that only the runs of this point have missed
+	doubt          string   // why it cannot pass
+	wasCutShort    bool     // chaosctl has killed it after a milder fault
+	hasHung        bool     // its first process was killed at a limit
 	hasFailedCheck bool
 	hasHungCheck   bool
 }

@@ -19,6 +19,7 @@ func (s *sweep) prepare(ctx context.Context) (err error) {
 	s.versions = newVersions(s.space.oldContent)
 	s.limits = limits{total: cmp.Or(s.task.Timeout, DefaultTimeout), afterExit: cmp.Or(s.task.Timeout, minPatience)}
 	s.baseline = nil
+	s.tolerated = nil
 	r.Notes = nil
 	for range 2 {
 		x, err := s.runUndisturbed(ctx)
@@ -77,8 +78,9 @@ func (s *sweep) runUndisturbed(ctx context.Context) (*execution, error) {
 		return nil, err
 	}
 	// A fixer exits with 1 after its work. A shell keeps the statuses from 126 on for programs that have not run or were killed.
+	// After a refusal, the status may just as well mean that the work was not done.
 	const firstShellStatus = 126
-	isFixer := len(changed) > 0 && x.Status.Exited() && x.Status.ExitStatus() < firstShellStatus
+	isFixer := len(changed) > 0 && x.Status.Exited() && x.Status.ExitStatus() < firstShellStatus && len(x.Refused) == 0
 	if s.baseline == nil {
 		err = s.require(x, x.hasSucceeded() || isFixer, "the command fails without a fault")
 	} else {
@@ -96,16 +98,19 @@ func (s *sweep) requireUsualEnding(x *execution) error {
 
 // require returns an error if a run without a fault was stopped, or has not ended as it must.
 func (s *sweep) require(x *execution, hasEndedWell bool, problem string) error {
-	if err := s.addContacts(x); err != nil {
-		return err
-	}
+	s.report.addContacts(x)
+	s.report.Refused = withFew(s.report.Refused, x.Vacant)
 	if len(x.Violations) > 0 {
 		return errors.New(stoppedReason(x.Violations))
 	}
 	if hasEndedWell {
+		s.tolerated = withNew(s.tolerated, x.Refused...)
 		return nil
 	}
 	s.report.Output = x.Output
+	if refused := s.newRefusals(x); len(refused) > 0 {
+		return fmt.Errorf("%s; without that server, %s (%s)", refusedReason(refused), problem, x.ending())
+	}
 	for name, f := range x.files {
 		if f.isSplit {
 			s.report.note("a rename to %s has crossed file systems only in the overlay; let the command use $TMPDIR", name)
@@ -116,19 +121,6 @@ func (s *sweep) require(x *execution, hasEndedWell bool, problem string) error {
 		return fmt.Errorf("%s (%s); --timeout gives it more time", problem, x.ending())
 	}
 	return fmt.Errorf("%s (%s)", problem, x.ending())
-}
-
-// addContacts tells the user at once about a new server, which each further run will reach too.
-func (s *sweep) addContacts(x *execution) error {
-	r := s.report
-	r.Stopped = withFew(r.Stopped, x.Violations)
-	r.Signals = withFew(r.Signals, x.Signals)
-	r.Refused = withFew(r.Refused, x.Refused)
-	known := len(r.Servers)
-	if r.Servers = withFew(r.Servers, x.Servers); len(r.Servers) == known {
-		return nil
-	}
-	return s.progress(Progress{Servers: r.Servers[known:]})
 }
 
 // tryCheck follows an undisturbed run.

@@ -34,8 +34,8 @@ type Report struct {
 	// Place is "overlay" or "copy". Results of 0.7.0 have none.
 	Place    string   `json:"place,omitempty"`
 	Reruns   bool     `json:"reruns,omitempty"`              // the command has run again after each fault
-	Servers  []string `json:"servers,omitempty"`             // that the command has talked to
-	Refused  []string `json:"refused_connections,omitempty"` // to addresses outside the cluster
+	Servers  []string `json:"servers,omitempty"`             // that were allowed, and that the command has reached
+	Refused  []string `json:"refused_connections,omitempty"` // addresses, and the names of hosts
 	Signals  []string `json:"withheld_signals,omitempty"`
 	Problems []Tally  `json:"problems,omitempty"` // the new ones first
 
@@ -97,7 +97,9 @@ func (r *Report) conclude() {
 	r.Reruns = r.Reruns || r.System != ""
 	r.Rule = r.rule()
 	r.tally()
-	r.noteContacts()
+	if len(r.Signals) > 0 {
+		r.note("chaosctl withheld signals for processes outside the run: %s", someOf(r.Signals))
+	}
 	if r.Unreached*checkedPerUnreached > r.Checked {
 		r.doubt("%d points were not reached, because the command makes other calls in each run", r.Unreached)
 	} else if r.Unreached > 0 {
@@ -189,23 +191,6 @@ func (r *Report) tally() {
 	r.Problems = append(slices.DeleteFunc(r.Problems, func(t Tally) bool { return t.IsKnown }), known...)
 }
 
-func (r *Report) noteContacts() {
-	if len(r.Servers) > 0 {
-		r.note("%s", ServerWarning(r.Servers))
-	}
-	if len(r.Refused) > 0 {
-		r.note("the command can reach only the cluster, so chaosctl refused its connections to %s", someOf(r.Refused))
-	}
-	if len(r.Signals) > 0 {
-		r.note("chaosctl withheld signals for processes outside the run: %s", someOf(r.Signals))
-	}
-}
-
-// ServerWarning says that a command reaches beyond its files.
-func ServerWarning(servers []string) string {
-	return fmt.Sprintf("the command talks to the server at %s; what each run changes there stays, and is not judged", someOf(servers))
-}
-
 // weight ranks the points for an example. A known failure says more than a pass, and less than a doubt.
 func (p Point) weight() int {
 	switch {
@@ -275,7 +260,7 @@ func (r *Report) WhyUntried(fault string) string {
 func (r *Report) CompareWith(earlier *Report) {
 	isLeftOut := func(p Point) bool { return p.Verdict == metrics.Fail && !slices.Contains(r.Faults, p.Fault) }
 	isSameTest := r.Check == earlier.Check && r.System == earlier.System && maps.Equal(r.Set, earlier.Set) &&
-		r.KnownFailed == 0 && slices.Equal(r.Ignored, earlier.Ignored) &&
+		r.KnownFailed == 0 && slices.Equal(r.Ignored, earlier.Ignored) && len(r.Servers) >= len(earlier.Servers) &&
 		r.TearsAppends == earlier.TearsAppends && !slices.ContainsFunc(earlier.Points, isLeftOut)
 	switch {
 	case earlier.Verdict != metrics.Fail:

@@ -26,17 +26,19 @@ type rerun struct {
 // learnRerun follows an undisturbed run. It finds out whether the command can run twice.
 func (s *sweep) learnRerun(ctx context.Context) error {
 	if len(s.report.Servers) > 0 {
-		s.report.note("the command was not run again after each fault, because it talks to a server")
+		s.report.note("the command was not run again after each fault, because an allowed server keeps its changes")
 		return nil
 	}
 	x := newExecution(s.space, Point{})
 	if err := x.run(ctx, s.space.command, s.limits); err != nil {
 		return err
 	}
+	s.report.addContacts(x)
 	if x.hasHung || len(x.Violations) > 0 || !x.hasSucceeded() && x.Status != s.baseline.Status {
 		s.report.note("the command was not run again after each fault, because a second run fails without one (%s)", x.ending())
 		return nil
 	}
+	s.tolerated = withNew(s.tolerated, x.Refused...)
 	s.rerunEndings = []syscall.WaitStatus{s.baseline.Status, x.Status}
 	s.report.Reruns = true
 	var err error
@@ -74,6 +76,7 @@ func (s *sweep) runAgain(ctx context.Context, p *Point, first *execution, l limi
 		fresh, isResult := s.versions.fresh[name]
 		r.hadProgress = r.hadProgress || isResult && (content == fresh || s.versions.old(name).Exists || s.versions.varies(name))
 	}
+	s.addRun(p, x)
 	p.rerun = r
 	p.RerunEnding = x.ending()
 	p.RerunOutput = x.Output

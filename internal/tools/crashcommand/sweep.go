@@ -43,6 +43,7 @@ type sweep struct {
 	moves        []move
 	baseline     *execution // the newest undisturbed run before the points
 	rerunEndings []syscall.WaitStatus
+	tolerated    []string // the refusals in spite of which undisturbed runs have ended well
 	limits       limits
 	prepared     time.Time
 	hasConfirmed bool
@@ -214,7 +215,8 @@ func (s *sweep) try(ctx context.Context, p Point, l limits) (_ Point, isReached 
 	}
 	p.observe(x, loss)
 	p.wasCutShort = x.hasHung || x.hasLeftovers && !s.baseline.hasLeftovers
-	if err := cmp.Or(s.inspect(ctx, &p, x), s.addContacts(x)); err != nil {
+	s.addRun(&p, x)
+	if err := s.inspect(ctx, &p, x); err != nil {
 		return p, false, err
 	}
 	// A second run cannot change the verdict on a file that is empty or missing.
@@ -247,6 +249,7 @@ func (s *sweep) inspect(ctx context.Context, p *Point, x *execution) error {
 	check, err := s.runCheck(ctx, p.HasSucceeded, nil)
 	if err == nil {
 		p.observeCheck(check)
+		s.addRun(p, check)
 	}
 	return err
 }

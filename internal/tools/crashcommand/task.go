@@ -65,17 +65,18 @@ type Settings struct {
 	System string            `json:"system,omitempty"`
 	Set    map[string]string `json:"set,omitempty"`
 	// Source is the user's folder without links. Alias is its path in the user's shell.
-	Source       string                 `json:"source"`
-	Alias        string                 `json:"source_alias,omitempty"`
-	Allowed      []string               `json:"allowed,omitempty"`
-	Ignored      []string               `json:"ignored,omitempty"` // patterns
-	Known        []metrics.KnownFailure `json:"known,omitempty"`
-	NoOverlay    bool                   `json:"no_overlay,omitempty"`
-	Faults       []string               `json:"faults"`
-	TearsAppends bool                   `json:"tears_appends"`
-	Seed         cycle.Seed             `json:"seed"`
-	Timeout      time.Duration          `json:"timeout_ns,omitempty"`
-	For          time.Duration          `json:"for_ns,omitempty"`
+	Source         string                 `json:"source"`
+	Alias          string                 `json:"source_alias,omitempty"`
+	Allowed        []string               `json:"allowed,omitempty"`
+	AllowedServers []string               `json:"allowed_servers,omitempty"`
+	Ignored        []string               `json:"ignored,omitempty"` // patterns
+	Known          []metrics.KnownFailure `json:"known,omitempty"`
+	NoOverlay      bool                   `json:"no_overlay,omitempty"`
+	Faults         []string               `json:"faults"`
+	TearsAppends   bool                   `json:"tears_appends"`
+	Seed           cycle.Seed             `json:"seed"`
+	Timeout        time.Duration          `json:"timeout_ns,omitempty"`
+	For            time.Duration          `json:"for_ns,omitempty"`
 }
 
 // AllFaults returns those that suit the kind of sweep, in the order of a result. For files, the mildest comes first.
@@ -128,11 +129,10 @@ func Programs() []cluster.Program {
 	return []cluster.Program{confine.Launcher(), child.Task(programName, serve)}
 }
 
-// Progress counts the points of a running sweep, or has one piece of news.
+// Progress counts the points of a running sweep, or names its place.
 type Progress struct {
 	Checked, Total int
-	Place          string   // once the sweep has one
-	Servers        []string // that the command has just talked to for the first time
+	Place          string // once the sweep has one
 }
 
 // The places of a sweep.
@@ -228,6 +228,7 @@ func serve(ctx context.Context, encoded []byte, parent *child.Parent) error {
 	if t.needsCopy() && t.Cluster == nil {
 		report.note("the command ran in a copy (%s): %s", cmp.Or(t.WhyNoOverlay, "--no-overlay"), copyLimits)
 	}
+	report.noteConnections(t.Env)
 	report.conclude()
 	return parent.EmitStep(event.StepFinished, update{Report: report})
 }

@@ -35,8 +35,8 @@ func fileProblem(kind, file, reason string) Problem {
 	return Problem{Signature: metrics.Signature(kind + ": " + message.OneLine(file)), File: file, Reason: reason}
 }
 
-// judge derives the verdict from the evidence. It never blames the command for a stopped change or a time limit. Until the versions are
-// confirmed, it does not blame content that may only have a later timestamp.
+// judge derives the verdict from the evidence. It never blames the command for a stopped change, a refusal or a time limit. Until the
+// versions are confirmed, it does not blame content that may only have a later timestamp.
 func (p *Point) judge(v *versions, isConfirmed bool) {
 	j := judgement{point: p, versions: v, isConfirmed: isConfirmed, doubt: p.doubt}
 	p.Damage = nil
@@ -57,6 +57,8 @@ func (p *Point) judge(v *versions, isConfirmed bool) {
 		p.Reason = stoppedReason(p.stopped)
 	case p.hasHungCheck:
 		p.Reason = "the check has " + p.CheckEnding + "; --timeout gives it more time"
+	case len(j.problems) > 0 && len(p.refused) > 0:
+		p.Reason = refusedReason(p.refused) + "; without that server, " + j.problems[0].Reason
 	case len(j.problems) > 0 && p.wasCutShort:
 		p.Reason = "the command went on after the fault until chaosctl killed it (see --timeout); then " + j.problems[0].Reason
 	case len(j.problems) > 0:

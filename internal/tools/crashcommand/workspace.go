@@ -84,6 +84,7 @@ func newWorkspace(t Task) (w *workspace, err error) {
 		return nil, err
 	}
 	w.ignored = slices.Concat(each.Map(t.Ignored, w.patternsOf)...)
+	border.Allowed = slices.Concat(t.AllowedServers, t.Allowed) // a socket may appear only later
 	if t.Cluster != nil {
 		w.gateway = &gateway{cluster: *t.Cluster}
 		w.gateway.open(nil)

@@ -15,6 +15,8 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/cluster/sandboxlab"
 	"chaosctl/internal/sys/privatetmp"
+	"chaosctl/internal/sys/relay"
+	"chaosctl/internal/tools/up/callers"
 )
 
 // caller is the place of the command beside the nodes. In a sandbox, it has a network and a host name of its own, as a node has.
@@ -56,19 +58,30 @@ func (c *caller) do(job func() error) error {
 	if !c.hasOwnNetwork() {
 		return job()
 	}
+	return c.onOwnThread(job)
+}
+
+// onOwnThread is do for a function that changes its thread even without a sandbox.
+func (c *caller) onOwnThread(job func() error) error {
+	return onSpareThread(func() error {
+		for _, namespace := range c.namespaces {
+			if err := unix.Setns(int(namespace.Fd()), 0); err != nil {
+				return fmt.Errorf("enter the network of the command: %w", err)
+			}
+		}
+		return job()
+	})
+}
+
+// onSpareThread runs a function on a thread that ends afterwards.
+func onSpareThread(job func() error) error {
 	result := make(chan error)
 	go func() {
 		runtime.LockOSThread()
 		if unix.Gettid() == os.Getpid() { // the main thread cannot end, so it stays locked while another thread runs the job
 			defer runtime.UnlockOSThread()
-			result <- c.do(job)
+			result <- onSpareThread(job)
 			return
-		}
-		for _, namespace := range c.namespaces {
-			if err := unix.Setns(int(namespace.Fd()), 0); err != nil {
-				result <- fmt.Errorf("enter the network of the command: %w", err)
-				return
-			}
 		}
 		result <- job()
 	}()
@@ -94,21 +107,38 @@ func (c *caller) dial(ctx context.Context, address string) (conn *net.TCPConn, e
 	return conn, err
 }
 
-// start starts the command as a user. The disks are the folders of the nodes.
-func (c *caller) start(cmd *exec.Cmd, uid, gid int, disks []string) error {
+// forward passes a connection of a process on to a node. It starts again in the network of the command, so faults on its links hit it.
+func (c *caller) forward(ctx context.Context, client *net.TCPConn, address string, known *callers.Registry, pid int) {
+	server, err := c.dial(ctx, address)
+	if err != nil {
+		relay.Reset(client)
+		return
+	}
+	forget := known.Forward(server, pid)
+	defer forget()
+	relay.Join(client, server)
+}
+
+// start calls a function on the thread from which a command must start. The disks are the folders of the nodes. A sandbox hides the
+// covered sockets.
+func (c *caller) start(cmd *exec.Cmd, user command, disks, covered []string, start func() error) error {
 	if !c.hasOwnNetwork() {
-		return cmd.Start()
+		return c.onOwnThread(start)
 	}
-	if uid != os.Geteuid() { // the sandbox shows the user as root, and many programs refuse to run as that
+	if user.UID != os.Geteuid() { // the sandbox shows the user as root, and many programs refuse to run as that
 		cmd.SysProcAttr.Cloneflags = syscall.CLONE_NEWUSER
-		cmd.SysProcAttr.UidMappings = []syscall.SysProcIDMap{{ContainerID: uid, HostID: os.Geteuid(), Size: 1}}
-		cmd.SysProcAttr.GidMappings = []syscall.SysProcIDMap{{ContainerID: gid, HostID: os.Getegid(), Size: 1}}
+		cmd.SysProcAttr.UidMappings = []syscall.SysProcIDMap{{ContainerID: user.UID, HostID: os.Geteuid(), Size: 1}}
+		cmd.SysProcAttr.GidMappings = []syscall.SysProcIDMap{{ContainerID: user.GID, HostID: os.Getegid(), Size: 1}}
 	}
-	return c.do(func() error {
-		if err := ownMounts(disks); err != nil {
+	return c.onOwnThread(func() error {
+		err := ownMounts(disks)
+		if err == nil {
+			err = coverSockets(covered)
+		}
+		if err != nil {
 			return fmt.Errorf("give the command its mounts: %w", err)
 		}
-		return cmd.Start()
+		return start()
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -42,6 +43,7 @@ type task struct {
 	Logs     string
 	Loopback []string // of hostPorts
 	Command  command
+	Guarding guarding
 	Serves   bool // as Options.Serves
 	Saves    bool
 }
@@ -52,6 +54,7 @@ type report struct {
 	Cluster    *api.Cluster // is ready
 	Status     *int         // of the command
 	IsUntested bool         // comes with Status: see live.ErrNeverReached
+	Refused    []string     // comes with Status: the servers of the host that the command has tried to reach
 	Problem    string       // a crash or a missed power cut that no response has reported
 }
 
@@ -174,7 +177,7 @@ func (h *host) run(ctx context.Context, catalog *live.Catalog) (err error) {
 // isServedFromOutside reports whether the tests run on the host, and the nodes in a sandbox.
 func (h *host) isServedFromOutside() bool { return h.Serves && h.caller.hasOwnNetwork() }
 
-// openLocalhost does nothing on the network of the host, whose ports belong to other programs.
+// openLocalhost does nothing on the network of the host, whose ports belong to other programs. The guard leads to the nodes there.
 func (h *host) openLocalhost(ctx context.Context, session *live.Session, nodes api.Cluster) error {
 	if !h.caller.hasOwnNetwork() {
 		return nil
@@ -229,30 +232,39 @@ func (h *host) runCommand(ctx context.Context, nodes api.Cluster, targets, env [
 	}
 	cmd := h.Command.build(h.streams)
 	env = append(env, proxyExceptions(cmd.Env, nodes)...)
+	routes := routesOf(session, nodes, h.isServedFromOutside())
 	if h.Saves {
-		return h.serve(ctx, describeSaved(session, nodes, env))
+		return h.serve(ctx, describeSaved(session, nodes, routes, env))
 	}
 	if h.Serves {
-		return h.serve(ctx, describeServed(env))
+		return h.serve(ctx, describeServed(routes, append(defaultServerVariables(session, h.Dir), env...)))
 	}
 	cmd.Env = slices.Concat(cmd.Env, env)
 	cmd.Env = append(cmd.Env, clientVariables(cmd.Env, h.Dir)...)
-	if err := h.caller.start(cmd, h.Command.UID, h.Command.GID, session.Disks()); err != nil {
+	refused, err := h.startCommand(ctx, cmd, session, nodes, routes)
+	if err != nil {
 		return fmt.Errorf("run the command: %w", err)
 	}
 	if status, hasEnded := awaitCommand(ctx, cmd, signals); hasEnded {
-		h.report(report{Status: &status, IsUntested: status == 0 && session.CheckReached(ctx) != nil})
+		h.report(report{Status: &status, Refused: refused(), IsUntested: status == 0 && session.CheckReached(ctx) != nil})
 	}
 	return nil
 }
 
-func describeServed(env []string) api.Served {
+func describeServed(routes Routes, env []string) api.Served {
 	variables := map[string]string{}
 	for _, entry := range env {
 		name, value, _ := strings.Cut(entry, "=")
 		variables[name] = value
 	}
-	return api.Served{Env: variables}
+	served := api.Served{Env: variables, Routes: map[string]string{}}
+	for port, route := range routes.Ports {
+		served.Routes[strconv.Itoa(port)] = route.Address
+	}
+	for name, route := range routes.Sockets {
+		served.Routes[name] = route.Address
+	}
+	return served
 }
 
 // serve writes a description of the cluster to the user's stdout. An event would have its secrets redacted.

@@ -5,6 +5,7 @@ import (
 	"embed"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -12,8 +13,10 @@ import (
 	"strings"
 
 	"chaosctl/internal/sys/each"
+	"chaosctl/internal/sys/sqlstate"
 	"chaosctl/internal/sys/userenv"
 	"chaosctl/internal/tools/up/api"
+	"chaosctl/internal/tools/up/live"
 )
 
 //go:embed python/*.py
@@ -41,6 +44,19 @@ func clusterVariables(c api.Cluster, url string, described []string) []string {
 		}
 	}
 	return append(env, described...)
+}
+
+// defaultServerVariables lead the clients of a database to the cluster unless they name a server. The tests of --serve have no guard.
+func defaultServerVariables(session *live.Session, dir string) (env []string) {
+	for _, server := range slices.Backward(session.SQLServers()) { // the first one wins
+		host, port, _ := net.SplitHostPort(server.Address) // a database has a port
+		if server.Engine == sqlstate.PostgreSQL {
+			env = append(env, "PGHOST="+host, "PGPORT="+port)
+		} else {
+			env = append(env, "MYSQL_HOST="+host, "MYSQL_TCP_PORT="+port, "MYSQL_UNIX_PORT="+filepath.Join(dir, "mysql.sock"))
+		}
+	}
+	return env
 }
 
 // proxyExceptions keeps the connections to the nodes from the user's HTTP proxy.

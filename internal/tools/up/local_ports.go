@@ -10,7 +10,10 @@ import (
 
 // localPortsOf returns the ports that lead from the command's localhost to the nodes.
 func localPortsOf(server cluster.Server, nodes []api.Node) []suite.Port {
-	var all []suite.Port
+	return unambiguous(portsOf(server, nodes))
+}
+
+func portsOf(server cluster.Server, nodes []api.Node) (all []suite.Port) {
 	if provider, ok := server.(suite.Provider[cluster.NodeConfig]); ok {
 		all = provider.SuitePorts(len(nodes))
 	}
@@ -19,7 +22,7 @@ func localPortsOf(server cluster.Server, nodes []api.Node) []suite.Port {
 			all = append(all, suite.Port{Local: n.Port, Node: n.Node, Target: n.Port})
 		}
 	}
-	return unambiguous(all)
+	return all
 }
 
 // unambiguous keeps the first published port with a number. It keeps the own port of a node only if no other one has that number.

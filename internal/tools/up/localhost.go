@@ -84,7 +84,7 @@ func (l localhost) openAt(ctx context.Context, host netip.Addr, ports []suite.Po
 			if isTaken() {
 				l.passBack(ctx, client)
 			} else {
-				l.passToNode(ctx, client, p)
+				l.caller.forward(ctx, client, l.target(p).String(), l.callers, l.callers.Identify(client))
 			}
 		})
 	}
@@ -118,18 +118,6 @@ func (l localhost) hasOwnListener(port int) (listens bool) {
 func (l localhost) target(p suite.Port) netip.AddrPort {
 	host, _ := netip.ParseAddr(l.nodes[p.Node].Host) // the sandbox has chosen it
 	return netip.AddrPortFrom(host, uint16(p.Target))
-}
-
-func (l localhost) passToNode(ctx context.Context, client *net.TCPConn, p suite.Port) {
-	pid := l.callers.Identify(client)
-	server, err := l.caller.dial(ctx, l.target(p).String())
-	if err != nil {
-		relay.Reset(client)
-		return
-	}
-	forget := l.callers.Forward(server, pid)
-	defer forget()
-	relay.Join(client, server)
 }
 
 // passBack tries both loopback addresses, as the client would have done after a refusal. The mark keeps the rule from diverting it again.

@@ -31,15 +31,17 @@ type Options struct {
 	Dir        string
 	Streams    [3]*os.File // stdin, stdout and stderr
 	IsShell    bool
+	Allowed    []string // the Unix sockets of the host that the command may reach, without links; or AllowAll
 	// Serves replaces the command: stdout gets an api.Served, and the cluster lasts until Done is closed.
 	Serves bool
 	Done   <-chan struct{} // may be nil
 	Logs   string          // an existing folder that keeps the logs of the nodes, as an absolute path; may be empty
 
-	Signals  <-chan os.Signal     // for the command; may be nil
-	Progress func(line string)    // about what the start of the nodes waits for
-	Ready    func(api.Cluster)    // is called before the command starts
-	Warn     func(problem string) // gets a crash that the command has not seen
+	Signals  <-chan os.Signal       // for the command; may be nil
+	Progress func(line string)      // about what the start of the nodes waits for
+	Ready    func(api.Cluster)      // is called before the command starts
+	Warn     func(problem string)   // gets a crash that the command has not seen
+	Refused  func(servers []string) // follows a command that has tried to reach those of the host
 
 	saves bool // with Serves, stdout gets a Saved
 }
@@ -68,7 +70,7 @@ func (p *Plan) Run(ctx context.Context, o Options) (status int, err error) {
 	defer console.close()
 	t := task{
 		Campaign: p.Campaign, Refused: p.catalog.Refused, Dir: filepath.Join(root, randomName()), Logs: o.Logs,
-		Command: newCommand(o, console.isTerminal()), Serves: o.Serves, Saves: o.saves,
+		Command: newCommand(o, console.isTerminal()), Guarding: newGuarding(o), Serves: o.Serves, Saves: o.saves,
 	}
 	if err := writeClients(t.Dir, o.Executable); err != nil {
 		return 0, fmt.Errorf("write the fixture for pytest: %w", err)
@@ -153,6 +155,9 @@ func (s *supervisor) handle(e event.Event) error {
 	switch {
 	case r.Status != nil:
 		s.status = r.Status
+		if len(r.Refused) > 0 {
+			s.options.Refused(r.Refused)
+		}
 		if r.IsUntested {
 			return live.ErrNeverReached
 		}

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"os"
-	"slices"
 	"strings"
 
 	"chaosctl/internal/sys/sqlstate"
@@ -16,9 +15,9 @@ import (
 // Saved is a running cluster for programs of the host, which can return to the data of its start.
 type Saved struct {
 	API       api.Client
-	Env       []string    // the variables that a command of up would get, without that of the API
-	Addresses []string    // of the main port of each node; empty for a node without one
-	Localhost map[int]int // the nodes, by the ports at which a command of up would find them
+	Env       []string // the variables that a command of up would get, without that of the API
+	Addresses []string // of the main port of each node; empty for a node without one
+	Routes    Routes
 	Servers   []sqlstate.Server
 }
 
@@ -59,8 +58,8 @@ func (p *Plan) WithSaved(ctx context.Context, o Options, use func(Saved) error) 
 // WithoutFaults prepares the nodes for no fault, so that they run at full speed. Call it before Preflight.
 func (p *Plan) WithoutFaults() { p.catalog.RefuseAll("this cluster only holds the data of a command") }
 
-func describeSaved(session *live.Session, nodes api.Cluster, env []string) Saved {
-	saved := Saved{Localhost: map[int]int{}, Servers: session.SQLServers()}
+func describeSaved(session *live.Session, nodes api.Cluster, routes Routes, env []string) Saved {
+	saved := Saved{Routes: routes, Servers: session.SQLServers()}
 	for _, entry := range env {
 		if url, isURL := strings.CutPrefix(entry, api.URLVariable+"="); isURL {
 			saved.API = api.Client(url)
@@ -68,15 +67,8 @@ func describeSaved(session *live.Session, nodes api.Cluster, env []string) Saved
 			saved.Env = append(saved.Env, entry)
 		}
 	}
-	described := slices.Clone(nodes.Nodes)
-	for i, n := range nodes.Nodes {
+	for _, n := range nodes.Nodes {
 		saved.Addresses = append(saved.Addresses, n.Address)
-		described[i].Port = session.UsualPort(i)
-	}
-	for _, port := range localPortsOf(session.Server(), described) {
-		if !port.IsUDP && port.Target == described[port.Node].Port {
-			saved.Localhost[port.Local] = port.Node
-		}
 	}
 	return saved
 }

@@ -27,6 +27,9 @@ type Node struct {
 // Served is the output of chaosctl up --serve.
 type Served struct {
 	Env map[string]string `json:"env"` // the variables that a command would get
+	// Routes has the address of a node for each port of localhost, and for the name of each Unix socket, that stands for it. That
+	// address is empty if no single node can be reached there.
+	Routes map[string]string `json:"routes"`
 }
 
 // Started is the response to the start of some faults.

@@ -38,7 +38,9 @@ class Cluster:
         if not line.startswith(b'{"env":'):
             reason = self.close() or f"{shlex.join([program, 'up', '--serve', *arguments])} has printed no variables"
             raise ChaosError(f"the cluster has not started:\n{reason}", "not_ready")
-        self.env: dict[str, str] = json.loads(line)["env"]
+        served = json.loads(line)
+        self.env: dict[str, str] = served["env"]
+        self.routes: dict[str, str] = served.get("routes", {})
 
     def end_with_parent(self) -> None:
         """Also end the cluster with the parent of this process. A worker of xdist outlives a killed controller by many seconds."""

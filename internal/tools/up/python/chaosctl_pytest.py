@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import re
 import shlex
@@ -11,14 +12,17 @@ from pathlib import Path
 
 import pytest
 from chaosctl_cluster import Cluster
+from chaosctl_localhost import Localhost
 from chaosctl_up import Chaos, ChaosError
 
 __tracebackhide__ = True
 
-# pytest sets this variable if it has started the cluster in CHAOS_URL. The workers of xdist inherit both.
+# pytest sets this variable if it has started the cluster in CHAOS_URL. It holds the routes. The workers of xdist inherit both.
 STARTED_BY_PYTEST = "CHAOS_STARTED_BY_PYTEST"
 # This worker uses the cluster of the controller, which runs no test but needs the variables for conftest.py.
 FIRST_WORKER = "gw0"
+# In a later worker, these variables would lead the new nodes to the cluster of the controller.
+DEFAULT_SERVERS = ("PGHOST", "PGPORT", "MYSQL_HOST", "MYSQL_TCP_PORT", "MYSQL_UNIX_PORT")
 
 
 @pytest.fixture
@@ -42,8 +46,23 @@ def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
     """Start the cluster before conftest.py and the settings of Django, which may read the variables when they are imported."""
     options = early_config.known_args_namespace
     system = options.chaos_system or early_config.getini("chaos_system")
-    if not system or options.help or options.version or not _needs_own_cluster():
+    if not system or options.help or options.version:
         return
+    patches = pytest.MonkeyPatch()
+    early_config.add_cleanup(patches.undo)
+    if _needs_own_cluster():
+        if STARTED_BY_PYTEST in os.environ:
+            for name in DEFAULT_SERVERS:
+                patches.delenv(name, raising=False)
+        cluster = _start(early_config, system)
+        for name, value in {**cluster.env, STARTED_BY_PYTEST: json.dumps(cluster.routes)}.items():
+            patches.setenv(name, value)
+    if STARTED_BY_PYTEST in os.environ:
+        Localhost(json.loads(os.environ[STARTED_BY_PYTEST])).install(patches)
+
+
+def _start(early_config: pytest.Config, system: str) -> Cluster:
+    options = early_config.known_args_namespace
     settings_folder = early_config.inipath.parent if early_config.inipath else early_config.rootpath
     folder = early_config.invocation_params.dir if options.chaos_system else settings_folder
     try:
@@ -54,12 +73,9 @@ def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
         raise pytest.UsageError(f"chaos_system: {error}") from None
     if "PYTEST_XDIST_WORKER" in os.environ:
         cluster.end_with_parent()
-    variables = pytest.MonkeyPatch()
-    for name, value in {**cluster.env, STARTED_BY_PYTEST: "1"}.items():
-        variables.setenv(name, value)
     early_config.pluginmanager.register(_Header(cluster.new_messages()))
-    early_config.add_cleanup(variables.undo)
     early_config.add_cleanup(lambda: _stop(cluster))
+    return cluster
 
 
 def _needs_own_cluster() -> bool:
@@ -100,7 +116,7 @@ def _stop(cluster: Cluster) -> None:
 
 
 class _Header:
-    """Shows the messages of the start, such as the warning that localhost is the real host."""
+    """Shows the messages of the start, such as the warning that the host has no sandbox."""
 
     def __init__(self, messages: str) -> None:
         self._messages = messages
