@@ -16,7 +16,7 @@ import (
 )
 
 // newestRelease is the default peer.
-const newestRelease = "7dbf5638"
+const newestRelease = "492d6fd2"
 
 type options struct {
 	builds, services     string

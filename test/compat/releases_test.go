@@ -12,6 +12,7 @@ func releases() []release {
 		{commit: "36205301", hasImages: true, hasReproducers: true},
 		{commit: "a8a2e4dd", hasImages: true, hasReproducers: true, hasChains: true},
 		{commit: "7dbf5638", hasImages: true, hasReproducers: true, hasChains: true, hasRequests: true},
+		{commit: "492d6fd2", hasImages: true, hasReproducers: true, hasChains: true, hasRequests: true, hasRoles: true},
 	}
 }
 
@@ -26,6 +27,8 @@ type release struct {
 	hasChains bool
 	// hasRequests also stands for trials, recordings of a whole life, crash points of commands and "chaosctl up".
 	hasRequests bool
+	// hasRoles stands for roles and guilty requests in failures, differences of databases, and the problems of commands and migrations.
+	hasRoles bool
 }
 
 // TestReleases lets the programs of each release write and print, and gives the results to the programs of this tree.
@@ -110,6 +113,14 @@ func TestReleases(t *testing.T) {
 			run("up_python", r.hasRequests, checkUpFromPython)
 			run("up_http", r.hasRequests, checkUpFromHTTP)
 			run("up_go", r.hasRequests, checkUpFromGo)
+
+			run("guilty_request", r.hasRoles, checkGuiltyRequest)
+			run("roles", r.hasRoles, checkRoles)
+			run("listed_difference", r.hasRoles, checkListedDifference)
+			run("failed_difference", r.hasRoles, checkFailedDifference)
+			run("command_problems", r.hasRoles, checkSweep(saveInPlace, saveSafely))
+			run("migration_result", r.hasRoles, checkSweep(migrateInSteps, migrateAtOnce, "--system", "postgres", "--fault", "kill"))
+			run("stored_credentials", r.hasRoles, checkStoredCredentials)
 		})
 	}
 }
