@@ -8,6 +8,8 @@ import (
 	"net"
 	"net/http"
 	"strings"
+
+	"chaosctl/internal/sys/owner"
 )
 
 const tokenParameter = "token"
@@ -39,17 +41,18 @@ func newToken(ip net.IP) string {
 	return rand.Text()
 }
 
-// restrictAccess demands the token. Without one, it accepts only names of this host, because another website could let its own name
-// point to a loopback address.
+// restrictAccess demands the token. Without one, it admits only this user and root. It then accepts only names of this host, because
+// another website could let its own name point to a loopback address.
 func (s *Server) restrictAccess(next http.Handler) http.Handler {
 	if s.options.Token == "" {
-		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		byName := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if !isLoopbackHost(r.Host) {
 				http.Error(w, "open this page as http://localhost", http.StatusForbidden)
 				return
 			}
 			next.ServeHTTP(w, r)
 		})
+		return owner.Restrict(byName, "this page belongs to another user, who can share it with chaosctl serve --token-file")
 	}
 	token := s.options.Token
 	cookie := cookieName(token)
@@ -65,7 +68,7 @@ func (s *Server) restrictAccess(next http.Handler) http.Handler {
 		}
 		if !isEqual(sent, token) {
 			w.Header().Set("WWW-Authenticate", "Bearer")
-			http.Error(w, "open the address that chaosctl printed, with its token", http.StatusUnauthorized)
+			http.Error(w, "open the address that chaosctl printed, with its token as ?token=TOKEN", http.StatusUnauthorized)
 			return
 		}
 		next.ServeHTTP(w, r)

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"chaosctl/internal/sys/owner"
 	"chaosctl/metrics/check"
 	"chaosctl/reports"
 	"chaosctl/reports/site"
@@ -25,7 +26,8 @@ var script []byte
 type Options struct {
 	Runs     string // the output folder, or the folder of a campaign
 	Campaign string // the folder of the campaign to follow; empty for the newest one
-	// Token must be in the first request of a browser. Without one, Start creates it unless the address is a loopback address.
+	// Token must be in the first request of a browser. Without one, Start creates it unless the address is a loopback address,
+	// where only this user and root are then admitted.
 	Token string
 	// Running returns the cycles that have no record yet; nil if they are unknown.
 	Running func() []site.RunningCycle
@@ -66,7 +68,7 @@ func Start(ctx context.Context, address string, o Options) (*Server, error) {
 		return nil, errors.Join(err, listener.Close())
 	}
 	s.live.Checkers = o.Checkers
-	s.http = http.Server{Handler: s.handler(), ReadHeaderTimeout: headerTimeout}
+	s.http = http.Server{Handler: s.handler(), ConnContext: owner.WithConn, ReadHeaderTimeout: headerTimeout}
 	go func() { _ = s.http.Serve(listener) }() // ends with Close
 	return s, nil
 }

@@ -75,3 +75,38 @@ func TestServe(t *testing.T) {
 	}
 	wantNoResidue(t, w) // such as the files of the pages
 }
+
+func TestServeWithALastingToken(t *testing.T) {
+	t.Parallel()
+	const token = "0123456789abcdef"
+	w := newWorkspace(t, currentUser())
+	w.writeText(t, "short", "guess\n")
+	w.run(t, currentUser(), "serve", "--token-file", "short", ".").wantStatus(t, 2)
+
+	w.writeText(t, "token", token+"\n")
+	port := freeport.New(t)
+	r := w.start(t, currentUser(), "serve", "--listen", fmt.Sprint("127.0.0.1:", port), "--token-file", "token", ".")
+	await(t, "the server listens", func() bool { return isListening(port) })
+	for sent, want := range map[string]int{token: http.StatusOK, "": http.StatusUnauthorized} {
+		request, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, fmt.Sprintf("http://127.0.0.1:%d/metrics", port), nil)
+		request.Header.Set("Authorization", "Bearer "+sent)
+		if got := statusOf(t, http.DefaultClient, request); got != want {
+			t.Errorf("the token %q gets status %d, want %d", sent, got, want)
+		}
+	}
+	r.signal(t, syscall.SIGTERM)
+	r.wait(t)
+	if strings.Contains(r.stdout.String(), token) {
+		t.Error("the token is printed")
+	}
+}
+
+func statusOf(t *testing.T, client *http.Client, request *http.Request) int {
+	t.Helper()
+	response, err := client.Do(request)
+	if err != nil {
+		t.Fatal(err)
+	}
+	response.Body.Close()
+	return response.StatusCode
+}

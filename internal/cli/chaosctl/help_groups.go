@@ -31,7 +31,7 @@ func flagGroups() []group {
 	return []group{
 		{"Common", "system fault for cycles cycle parallel seed ui resume " +
 			"ref postgres point check allow ignore no-overlay key node claim confidence lossy cycle-time like seeds healthy-cycles mutant " +
-			"from command port plugin format listen schema jepsen model timeout"},
+			"from command port plugin format listen token-file schema jepsen model timeout"},
 		{"System under test", "set nodes quorum quorum-timeout bin bin-next mutants reuse lab serve"},
 		{"Faults and plug-ins", "schedule without include-start whole-appends crashes-only fault-file plugins"},
 		{"Workload", "workload writes concurrency clients rate probe-rate"},

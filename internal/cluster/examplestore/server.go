@@ -12,6 +12,7 @@ import (
 	"os"
 	"time"
 
+	"chaosctl/internal/sys/owner"
 	"chaosctl/internal/sys/wait"
 )
 
@@ -42,7 +43,10 @@ func Serve(ctx context.Context, address, dir string, peers []string) error {
 	if err != nil {
 		return err
 	}
-	server := &http.Server{Handler: n.routes(), ReadHeaderTimeout: peerTimeout}
+	server := &http.Server{Handler: n.routes(), ConnContext: owner.WithConn, ReadHeaderTimeout: peerTimeout}
+	if listener.Addr().(*net.TCPAddr).IP.IsLoopback() { // as in the plain lab
+		server.Handler = owner.Restrict(server.Handler, "only the user of this store and root may use it")
+	}
 	defer context.AfterFunc(ctx, func() { _ = server.Close() })()
 	go n.catchUp(ctx) // ends with ctx
 	fmt.Fprintln(os.Stderr, "listening on", address)

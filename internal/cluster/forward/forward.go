@@ -1,5 +1,5 @@
 // Package forward gives a node a loopback address that stays the same while the node moves. A port there is open only while the node
-// listens, so that clients can tell a refused request from one with an unknown outcome.
+// listens, so that clients can tell a refused request from one with an unknown outcome. It admits only this user and root.
 package forward
 
 import (
@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"chaosctl/internal/cluster/attach"
+	"chaosctl/internal/sys/owner"
 )
 
 const (
@@ -114,6 +115,10 @@ func (f *Forwarder) serve(ctx context.Context, port int, listener *net.TCPListen
 	for conn, err := listener.AcceptTCP(); err == nil; conn, err = listener.AcceptTCP() {
 		f.running.Go(func() {
 			defer func() { _ = conn.Close() }()
+			if !owner.Admits(conn) {
+				_ = conn.SetLinger(0)
+				return
+			}
 			if route(ctx, conn) != nil {
 				_, _ = listener.Close(), conn.SetLinger(0)
 			}

@@ -3,6 +3,7 @@ package forward_test
 import (
 	"context"
 	"errors"
+	"io"
 	"net"
 	"sync/atomic"
 	"syscall"
@@ -11,6 +12,8 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/cluster/forward"
+	"chaosctl/test/needs"
+	"chaosctl/test/otheruser"
 )
 
 func TestPortIsOpenOnlyWhileTheNodeListens(t *testing.T) {
@@ -38,5 +41,34 @@ func TestPortIsOpenOnlyWhileTheNodeListens(t *testing.T) {
 		}
 		listens.Store(false)
 		f.Reset()
+	}
+}
+
+func TestPortAdmitsNoOtherUser(t *testing.T) {
+	needs.Root(t)
+	f, err := forward.Start([]int{80}, func(context.Context) map[int]forward.Route {
+		return map[int]forward.Route{80: func(_ context.Context, conn *net.TCPConn) error {
+			_, err := io.WriteString(conn, "hello")
+			return err
+		}}
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	greeting := func(conn net.Conn, err error) string {
+		if err != nil {
+			return ""
+		}
+		defer conn.Close()
+		text, _ := io.ReadAll(conn)
+		return string(text)
+	}
+	address := f.Address(80).String()
+	if got := greeting(otheruser.Dial(t.Context(), "tcp", address)); got != "" {
+		t.Errorf("another user gets %q", got)
+	}
+	if got := greeting(net.Dial("tcp", address)); got != "hello" {
+		t.Errorf("afterwards, the owner gets %q", got)
 	}
 }
