@@ -68,7 +68,17 @@ func serveFile(ctx context.Context, path string, log io.Writer) error {
 	if err := check(o); err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
+	monitor, err := takeMonitorPort(ctx, o)
+	if err != nil {
+		return fmt.Errorf("%s: %w", path, err)
+	}
+	if monitor != nil {
+		defer monitor.Close() //nolint:errcheck // the process ends
+	}
 	return serve(ctx, o, log, func(s *server.Server) error {
+		if monitor != nil {
+			go serveMonitor(monitor, s, o.HTTPBasePath)
+		}
 		_, err := fmt.Fprintf(log, "The engine listens at %s\n", s.ClientURL())
 		return err
 	})

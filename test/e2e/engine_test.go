@@ -22,6 +22,8 @@ import (
 	"time"
 
 	"chaosctl/test/freeport"
+	"chaosctl/test/needs"
+	"chaosctl/test/otheruser"
 )
 
 const enginePassword = "s3cret-of-the-engine"
@@ -144,13 +146,13 @@ func TestUnusableEngines(t *testing.T) {
 	w.writeCertificate(t, "wrong")
 	e := w.startEngine(t, "tls", "tls { cert_file: right.pem, key_file: right.key, ca_file: right.pem, verify: true }")
 	oldPort := freeport.New(t)
-	old := exec.CommandContext(t.Context(), "nats-server", "--addr", "127.0.0.1", "--port", fmt.Sprint(oldPort))
+	old := exec.CommandContext(t.Context(), "nats-server", "--addr", "127.0.0.1", "--port", fmt.Sprint(oldPort), "--auth", "token")
 	if version, err := exec.Command("nats-server", "--version").Output(); err != nil || old.Start() != nil {
 		t.Fatalf("start nats-server: %v", err)
 	} else if await(t, "nats-server listens", func() bool { return isListening(oldPort) }); bytes.Contains(version, []byte("v2.9.")) {
-		w.run(t, u, "status", "--engine", fmt.Sprint("nats://127.0.0.1:", oldPort)).wantOneError(t, "too old", "2.9.")
+		w.run(t, u, "status", "--engine", fmt.Sprint("nats://token@127.0.0.1:", oldPort)).wantOneError(t, "too old", "2.9.")
 	} else {
-		w.run(t, u, "status", "--engine", fmt.Sprint("nats://127.0.0.1:", oldPort)).wantOneError(t, "no JetStream")
+		w.run(t, u, "status", "--engine", fmt.Sprint("nats://token@127.0.0.1:", oldPort)).wantOneError(t, "no JetStream")
 	}
 	t.Cleanup(func() { _ = old.Wait() })
 	for want, args := range map[string]string{
@@ -194,4 +196,29 @@ func TestEngineNeedsTLSAndCredentials(t *testing.T) {
 			t.Errorf("the error has the password: %s", r.stderr)
 		}
 	}
+}
+
+func TestOnlyTheOwnerMonitorsAnEngine(t *testing.T) {
+	t.Parallel()
+	needs.Root(t)
+	e := newWorkspace(t, currentUser()).startEngine(t, "engine", "")
+	request, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, fmt.Sprintf("http://127.0.0.1:%d/connz", e.monitor), nil)
+	for client, want := range map[*http.Client]int{http.DefaultClient: http.StatusOK, otheruser.Client(): http.StatusForbidden} {
+		if got := statusOf(t, client, request); got != want {
+			t.Errorf("status %d, want %d", got, want)
+		}
+	}
+}
+
+func TestWorkerRefusesAnEngineWithoutCredentials(t *testing.T) {
+	t.Parallel()
+	port := freeport.New(t)
+	open := exec.CommandContext(t.Context(), "nats-server", "--addr", "127.0.0.1", "--port", fmt.Sprint(port))
+	if err := open.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = open.Wait() })
+	await(t, "the engine listens", func() bool { return isListening(port) })
+	w := newWorkspace(t, currentUser())
+	w.run(t, currentUser(), "worker", "--engine", fmt.Sprint("nats://127.0.0.1:", port)).wantOneError(t, "asks for no credentials")
 }

@@ -3,7 +3,6 @@ package chaosctl
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -148,9 +147,6 @@ func (env Env) worker(c *cli.Context) error {
 		return err
 	}
 	defer conn.Close()
-	if conn.IsOpenToAll() {
-		env.warn([]error{errors.New("the engine asks for no credentials, so every user of this host can run programs with the rights of this worker")})
-	}
 	log := &progress{now: env.Now, out: env.Stderr}
 	ctx, interruption := env.handleSignals(c.Context, log)
 	var printing sync.Mutex

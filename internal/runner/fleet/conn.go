@@ -142,13 +142,13 @@ func (c *Conn) explain(err error) error {
 const minMajor, minMinor = 2, 10
 
 func (c *Conn) check(ctx context.Context) error {
+	if !c.nats.AuthRequired() && c.endpoint.Cert == "" {
+		return errors.New("asks for no credentials, so anybody who reaches it could run programs on the workers: configure its authorization")
+	}
 	var major, minor int
 	version := c.nats.ConnectedServerVersion()
 	if _, err := fmt.Sscanf(version, "%d.%d", &major, &minor); err != nil || major < minMajor || major == minMajor && minor < minMinor {
 		return fmt.Errorf("is too old: it is nats-server %s, and chaosctl needs %d.%d or later; chaosctl engine runs a current one", version, minMajor, minMinor)
-	}
-	if c.endpoint.IsRemote && c.IsOpenToAll() {
-		return errors.New("asks for no credentials, so anybody who reaches it could run programs on the workers: configure its authorization")
 	}
 	return c.retry(ctx, electionTimeout, func(ctx context.Context) error {
 		_, err := c.js.AccountInfo(ctx)
@@ -161,9 +161,6 @@ func (c *Conn) check(ctx context.Context) error {
 		return nil
 	})
 }
-
-// IsOpenToAll reports whether the engine accepts every client that reaches it.
-func (c *Conn) IsOpenToAll() bool { return !c.nats.AuthRequired() && c.endpoint.Cert == "" }
 
 // Close sends what is buffered, and ends the connection.
 func (c *Conn) Close() {
