@@ -211,7 +211,11 @@ func TestAttachedEtcd(t *testing.T) {
 	o.begin("check-system", "etcd.yaml", "--yes").end(0, "✓ restart", "were removed")
 	o.wantUntouched()
 
-	for signal, status := range map[string]int{"INT": 130, "KILL": -1} { // the consent still holds
+	o.begin("run", "--system", "etcd.yaml", "--fault", "kill and stop").end(4, "E_UNCONFIRMED")
+	o.begin("inject", "--system", "etcd.yaml", "--yes", "--for", "1ms", "stop(node=1,signal=KILL)").end(0)
+	o.begin("inject", "--system", "etcd.yaml", "--yes", "--for", "1s", "latency(nodes=all,delay=1ms)").end(0)
+
+	for signal, status := range map[string]int{"INT": 130, "KILL": -1} { // the consent holds for other parameters
 		aborted := o.begin("run", "--system", "etcd.yaml", "--workload", "inserts",
 			"--fault", "latency(nodes=all,delay=1ms,for=1m) and stop(node=1,signal=KILL,for=1m)")
 		o.awaitFaults(1)

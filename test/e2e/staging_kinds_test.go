@@ -108,6 +108,19 @@ func TestHealUntilTheNodeIsReady(t *testing.T) {
 	s.wantAsBefore()
 }
 
+func TestNextRunHealsWhatAnEarlierOneHasLeft(t *testing.T) {
+	t.Parallel()
+	s := newStaging(t, plainHost, "[ ! -e /run/broken ] || { sleep 1; exit 1; }")
+	s.hosts[1].Run("touch /run/broken")
+	s.begin("inject", "--for", "1ms", "kill(node=1)").end(5, "chaosctl heal")
+	await(t, "the guardian gives up", func() bool { return len(s.hosts[1].PIDs("guardian")) == 0 })
+	s.begin("inject", "--for", "1ms", "kill(node=0)").end(4, "a fault of an earlier run is not healed")
+	s.hosts[1].Run("rm /run/broken")
+	s.begin("inject", "--dry-run", "kill(node=0)").end(4, "E_UNHEALTHY")
+	s.begin("inject", "--for", "1ms", "kill(node=0)").end(0)
+	s.wantAsBefore()
+}
+
 func TestOnlyTheNodeIsSignalled(t *testing.T) {
 	t.Parallel()
 	s := newStaging(t, plainHost)

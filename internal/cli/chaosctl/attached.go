@@ -26,7 +26,7 @@ const (
 func attachFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.BoolFlag{Name: flagDryRun, DisableDefaultText: true, Usage: "print the hosts, processes and rules that would be touched on an existing service, and change nothing"},
-		&cli.BoolFlag{Name: flagYes, DisableDefaultText: true, Usage: "do not ask before the first run on an existing service"},
+		&cli.BoolFlag{Name: flagYes, DisableDefaultText: true, Usage: "do not ask before the first run of a fault on an existing service"},
 	}
 }
 

@@ -7,12 +7,16 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 
+	"chaosctl/cluster"
+	"chaosctl/faults/fault"
 	"chaosctl/internal/input/userpath"
+	"chaosctl/internal/sys/each"
 )
 
-// ErrUnconfirmed reports that the user has not yet allowed faults on a service.
-var ErrUnconfirmed = errors.New("the first run on an existing service must be confirmed")
+// ErrUnconfirmed reports that the user has not yet allowed a fault on a service.
+var ErrUnconfirmed = errors.New("the first run of each fault on an existing service must be confirmed")
 
 // Consent says whether the user allows changes to a service.
 type Consent int
@@ -24,11 +28,31 @@ const (
 	Withheld // in a dry run
 )
 
-// confirmation returns the file that records a confirmation. It holds for the same hosts, addresses and commands only.
-func (s *Survey) confirmation() (string, error) {
-	if s.subject == nil {
-		return "", ErrUnconfirmed
+// permission is the subject of one stored consent: some nodes, with their hosts, addresses and commands, and maybe one fault on them.
+type permission struct {
+	Nodes []Node
+	Fault string
+	Steps []string // of a described fault
+}
+
+// permissionsFor returns what a run needs. The first permission is that for the nodes alone.
+func permissionsFor(nodes []Node, faults []fault.Fault) []permission {
+	all := []permission{{Nodes: nodes}}
+	addresses := each.Map(nodes, func(n Node) string { return n.Address }) // unlike those of forwarded ports, they stay the same
+	for _, f := range faults {
+		p := permission{Nodes: nodes, Fault: f.Spec.Name}
+		if stepper, ok := f.Injector.(Stepper); ok {
+			for i := range nodes {
+				p.Steps = append(p.Steps, stepper.Steps(cluster.NodeConfig{Index: i, Addresses: addresses})...)
+			}
+		}
+		all = append(all, p)
 	}
+	return all
+}
+
+// file returns the path that records the permission.
+func (p permission) file() (string, error) {
 	state, _ := userpath.Expand(os.Getenv("XDG_STATE_HOME")) // without a home, the default fails too
 	if !filepath.IsAbs(state) {
 		home, err := os.UserHomeDir()
@@ -37,22 +61,28 @@ func (s *Survey) confirmation() (string, error) {
 		}
 		state = filepath.Join(home, ".local", "state")
 	}
-	content, err := json.Marshal(s.subject)
+	content, err := json.Marshal(p)
 	return filepath.Join(state, "chaosctl", "confirmed", fmt.Sprintf("%x", sha256.Sum256(content))), err
 }
 
-// IsConfirmed reports whether this user has confirmed a run on these nodes before.
-func (s *Survey) IsConfirmed() bool {
-	path, err := s.confirmation()
+func (p permission) isMissing() bool {
+	path, err := p.file()
 	if err == nil {
 		_, err = os.Stat(path)
 	}
-	return err == nil
+	return err != nil
 }
 
-// Confirm records that the user allows runs on these nodes. If that fails, the next run asks again.
+// IsConfirmed reports whether this user has confirmed each of the faults on these nodes before.
+func (s *Survey) IsConfirmed() bool {
+	return len(s.permissions) > 0 && !slices.ContainsFunc(s.permissions, permission.isMissing)
+}
+
+// Confirm records that the user allows the faults on these nodes. If that fails, the next run asks again.
 func (s *Survey) Confirm() {
-	if path, err := s.confirmation(); err == nil && os.MkdirAll(filepath.Dir(path), 0o700) == nil {
-		_ = os.WriteFile(path, nil, 0o600)
+	for _, p := range s.permissions {
+		if path, err := p.file(); err == nil && os.MkdirAll(filepath.Dir(path), 0o700) == nil {
+			_ = os.WriteFile(path, nil, 0o600)
+		}
 	}
 }

@@ -21,7 +21,7 @@ type Survey struct {
 	Prefix  string       `json:"key_prefix,omitempty"` // empty if no key is written
 	Nodes   []NodeSurvey `json:"nodes"`
 
-	subject []Node // of a consent; callers hide the secrets in Nodes
+	permissions []permission // that the run needs; callers hide the secrets in Nodes
 }
 
 // NodeSurvey is the part of a Survey about one node.
@@ -45,6 +45,8 @@ type Process struct {
 type Inspector interface {
 	// OnlySurvey keeps later clusters from claiming their nodes. A survey must not lock out the run that has them.
 	OnlySurvey()
+	// HealAbandoned heals what earlier runs have left on the hosts.
+	HealAbandoned(ctx context.Context) error
 	// Machine returns the name of the host of a node.
 	Machine(node int) string
 	// Processes returns those of a node, or why it has none.
@@ -64,8 +66,8 @@ type Stepper interface {
 // surveyPatience lets a survey ignore a single probe that fails.
 const surveyPatience = 2 * time.Second
 
-// Inspect surveys a service for some faults. With consent, it rehearses their undo; otherwise it changes nothing. With an
-// *UnhealthyError, the survey is complete.
+// Inspect surveys a service for some faults. With consent, it heals what earlier runs have left, and rehearses the undo of the faults.
+// Otherwise it changes nothing. With an *UnhealthyError, the survey is complete.
 func (s *Survey) Inspect(ctx context.Context, place lab.Kind, server Server, faults []fault.Fault, consent Consent) (err error) {
 	session, err := connect(ctx, place, server, 0, "")
 	if err != nil {
@@ -77,6 +79,18 @@ func (s *Survey) Inspect(ctx context.Context, place lab.Kind, server Server, fau
 	})
 	problems := make([]error, len(nodes))
 	inspector, canInspect := session.Lab.(Inspector)
+	if canInspect {
+		for i, described := range server.Attached().Nodes {
+			nodes[i].Node = described
+		}
+	}
+	s.permissions = permissionsFor(each.Map(nodes, func(n NodeSurvey) Node { return n.Node }), faults)
+	hasConsent := consent == Given || consent == AsStored && s.IsConfirmed()
+	if canInspect && hasConsent {
+		if err := inspector.HealAbandoned(ctx); err != nil {
+			return &lab.UnavailableError{Err: err}
+		}
+	}
 	if canInspect { // the cluster of another lab would start stopped nodes at its end
 		inspector.OnlySurvey()
 		if err := session.addCluster(server); err != nil {
@@ -85,8 +99,8 @@ func (s *Survey) Inspect(ctx context.Context, place lab.Kind, server Server, fau
 		finding, cancel := context.WithTimeout(ctx, surveyPatience)
 		defer cancel()
 		_ = session.Cluster.Start(finding) // Processes says which nodes do not run
-		for i, described := range server.Attached().Nodes {
-			if nodes[i].Node = described; described.Pod != nil {
+		for i := range nodes {
+			if nodes[i].Pod != nil {
 				nodes[i].Machine = inspector.Machine(i)
 			}
 			nodes[i].Processes, problems[i] = inspector.Processes(ctx, i)
@@ -104,10 +118,8 @@ func (s *Survey) Inspect(ctx context.Context, place lab.Kind, server Server, fau
 		nodes[i].Problem = problem.Error()
 		return &UnhealthyError{Err: nodeError(server, session.Configs[i], problem)}
 	})
-	s.subject = each.Map(nodes, func(n NodeSurvey) Node { return n.Node })
-	rehearse := consent == Given || consent == AsStored && s.IsConfirmed()
 	for _, f := range faults {
-		if err := session.addFault(ctx, nodes, f, rehearse); err != nil {
+		if err := session.addFault(ctx, nodes, f, hasConsent); err != nil {
 			if unsupported, ok := errors.AsType[*fault.UnsupportedError](err); ok {
 				unsupported.Fault = f.Spec.Name
 			}

@@ -92,6 +92,14 @@ type attachedLab struct {
 // OnlySurvey implements attach.Inspector.
 func (l *attachedLab) OnlySurvey() { l.holder = "" }
 
+// HealAbandoned implements attach.Inspector.
+func (l *attachedLab) HealAbandoned(ctx context.Context) error {
+	return joined.First(l.hosts(), func(_ int, a *agent.Agent) error {
+		_, err := a.HealAbandoned(ctx)
+		return err
+	})
+}
+
 // Limit implements attach.Limiter.
 func (l *attachedLab) Limit(ctx context.Context, limit time.Duration) error {
 	return joined.First(l.hosts(), func(_ int, a *agent.Agent) error { return a.Limit(ctx, limit) })

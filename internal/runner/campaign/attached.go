@@ -25,7 +25,7 @@ func (p *Plan) inspect(ctx context.Context) (err error) {
 	return err
 }
 
-// checkConfirmed returns an error if the campaign would be the first one on a service that runs already, and the user has not allowed it.
+// checkConfirmed returns an error if the user has not allowed the faults of the campaign on an existing service.
 func (p *Plan) checkConfirmed() error {
 	switch {
 	case p.Place.IsDisposable():
