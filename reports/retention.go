@@ -8,13 +8,16 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"chaosctl/metrics"
 )
 
 // removedPrefix marks folders of campaigns that are being removed. They are removed later if that was interrupted.
 const removedPrefix = ".removed-"
 
 // RemoveOldCampaigns removes the oldest campaigns of an output folder, so that only some remain. It never removes the current
-// one, nor a folder without CampaignFile. The caller must have locked the folder, so that no other campaign runs in it.
+// one, the newest that shows a failure, one whose results it cannot read, nor a folder without CampaignFile. The caller must have locked
+// the folder, so that no other campaign runs in it.
 func RemoveOldCampaigns(out string, remaining int, current string) error {
 	entries, err := os.ReadDir(out)
 	if err != nil {
@@ -37,7 +40,13 @@ func RemoveOldCampaigns(out string, remaining int, current string) error {
 		}
 	}
 	slices.SortStableFunc(others, func(a, b campaign) int { return b.StartedAt.Compare(a.StartedAt) }) // the newest first
-	for _, c := range others[min(max(remaining-1, 0), len(others)):] {
+	shown := shownFailures{}
+	shown.add(filepath.Join(out, current))
+	for i, c := range others {
+		isLastEvidence := shown.add(filepath.Join(out, c.name))
+		if isLastEvidence || i < remaining-1 {
+			continue
+		}
 		removed := filepath.Join(out, removedPrefix+c.name)
 		err := os.Rename(filepath.Join(out, c.name), removed)
 		if err == nil {
@@ -49,4 +58,38 @@ func RemoveOldCampaigns(out string, remaining int, current string) error {
 		return fmt.Errorf("remove old campaigns: %w", err)
 	}
 	return nil
+}
+
+// failureIdentity tells failures apart over campaigns. It errs on the side of too many, because that only keeps a campaign.
+type failureIdentity struct {
+	service, checker, gate string
+	signature              metrics.Signature
+	scope                  metrics.Scope
+}
+
+// shownFailures holds the failures of the campaigns that stay.
+type shownFailures map[failureIdentity]bool
+
+// add reports whether a campaign shows a new failure, or may show one because its results cannot be read.
+func (shown shownFailures) add(dir string) bool {
+	run, err := ReadRun(dir)
+	if err != nil {
+		return true
+	}
+	before := len(shown)
+	s := metrics.Summarize(run.Facts, run.Records)
+	for _, f := range s.Failures {
+		if f.Verdict == metrics.Fail {
+			shown[failureIdentity{service: s.Service.Name, checker: f.Checker, signature: f.Signature, scope: f.Scope}] = true
+		}
+	}
+	for _, g := range s.Gates {
+		if g.Verdict == metrics.Fail {
+			shown[failureIdentity{service: s.Service.Name, gate: g.Gate}] = true
+		}
+	}
+	if s.Verdict == metrics.Fail { // also for a reason that is neither
+		shown[failureIdentity{service: s.Service.Name}] = true
+	}
+	return len(shown) > before || run.ReadError != nil
 }

@@ -23,7 +23,7 @@ const stepSummaryVariable = "GITHUB_STEP_SUMMARY"
 // automationFlags are for campaigns that run unattended.
 func automationFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.IntFlag{Name: flagKeep, DefaultText: "all", Usage: "keep the newest `N` campaigns in the output folder and remove older ones", Action: func(_ *cli.Context, n int) error {
+		&cli.IntFlag{Name: flagKeep, DefaultText: "all", Usage: "keep the newest `N` campaigns in the output folder, and the newest that shows each failure; remove the others", Action: func(_ *cli.Context, n int) error {
 			if n < 1 {
 				return usageError("--%s: %d must be at least 1", flagKeep, n)
 			}
