@@ -1,4 +1,4 @@
-"""A replicated key-value store, with the bug of docs/start/first-bug.md. Usage: kv.py PORT FOLDER PEERS
+"""A replicated key-value store, with the bug of docs/start/first-bug.md. Usage: kv.py [HOST:]PORT FOLDER PEERS
 
 It guarantees that two nodes have a write when it returns 200.
 """
@@ -15,7 +15,8 @@ QUORUM = 1
 
 Rows = dict[str, list[float | str]]  # key: [time, value]; the later time wins
 
-port, folder, peers = int(sys.argv[1]), sys.argv[2], sys.argv[3].split(",")
+host, _, port = sys.argv[1].rpartition(":")
+folder, peers = sys.argv[2], sys.argv[3].split(",")
 log = open(f"{folder}/log", "a+")
 log.seek(0)
 rows: Rows = dict(json.loads(line) for line in log)
@@ -83,4 +84,4 @@ class Handler(BaseHTTPRequestHandler):
 
 threading.Thread(target=repair, daemon=True).start()
 ThreadingHTTPServer.request_queue_size = 128
-ThreadingHTTPServer(("", port), Handler).serve_forever()
+ThreadingHTTPServer((host, int(port)), Handler).serve_forever()

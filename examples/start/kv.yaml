@@ -1,6 +1,6 @@
 name: kv
 node:
-  command: python3 kv.py {{.Port}} {{.Dir}} {{.Peers}}
+  command: python3 kv.py {{.Address}} {{.Dir}} {{.Peers}}
 write: {request: "PUT /keys/{{.Key}}", body: "{{.Value}}"}
 read: {request: "GET /keys/{{.Key}}"}
 read_all: {request: GET /keys}

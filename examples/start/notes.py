@@ -1,4 +1,4 @@
-"""A key-value store on one node, with the bug of the README. Usage: notes.py PORT FOLDER"""
+"""A key-value store on one node, with the bug of the README. Usage: notes.py [HOST:]PORT FOLDER"""
 
 import json
 import os
@@ -8,7 +8,8 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 SYNC = False
 
-port, folder = int(sys.argv[1]), sys.argv[2]
+host, _, port = sys.argv[1].rpartition(":")
+folder = sys.argv[2]
 path = f"{folder}/notes.log"
 lock = threading.Lock()
 notes: dict[str, str] = {}
@@ -83,4 +84,4 @@ read_log()
 rewrite_log()
 log = open(path, "ab", buffering=0)
 ThreadingHTTPServer.request_queue_size = 128
-ThreadingHTTPServer(("", port), Handler).serve_forever()
+ThreadingHTTPServer((host, int(port)), Handler).serve_forever()

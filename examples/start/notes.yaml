@@ -1,6 +1,6 @@
 name: notes
 node:
-  command: python3 notes.py {{.Port}} {{.Dir}}
+  command: python3 notes.py {{.Address}} {{.Dir}}
 write: {request: "PUT /keys/{{.Key}}", body: "{{.Value}}"}
 read: {request: "GET /keys/{{.Key}}"}
 defaults: {nodes: 1}

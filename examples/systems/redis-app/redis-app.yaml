@@ -10,7 +10,7 @@ roles:
   app:
     count: 2
     holds_data: false
-    command: python3 app.py {{.Port}} {{.Roles.db.Address}} {{.Vars.on_error}}
+    command: python3 app.py {{.Address}} {{.Roles.db.Address}} {{.Vars.on_error}}
     port: 8080
     ready: {request: GET /keys/}
     ready_timeout: 60s

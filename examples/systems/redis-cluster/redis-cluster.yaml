@@ -8,7 +8,7 @@ vars:
 
 node:
   command: >-
-    redis-server --port {{.Port}} --dir {{.Dir}} --protected-mode no
+    redis-server --bind {{.Host}} --cluster-announce-ip {{.Host}} --port 6379 --dir {{.Dir}} --protected-mode no
     --save "" --appendonly yes --appendfsync always --repl-diskless-sync-delay 0 --repl-ping-replica-period 1
     --cluster-enabled yes --cluster-node-timeout 2000 --cluster-require-full-coverage no
     --cluster-replica-validity-factor 0 --cluster-replica-no-failover {{.Vars.no_failover}}

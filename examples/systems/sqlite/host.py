@@ -1,4 +1,4 @@
-"""Offers the calls of a library over HTTP: host.py PORT SYNCHRONOUS. For another library, replace the lines with db."""
+"""Offers the calls of a library over HTTP: host.py [HOST:]PORT SYNCHRONOUS. For another library, replace the lines with db."""
 
 import contextlib
 import json
@@ -35,4 +35,5 @@ class Handler(BaseHTTPRequestHandler):
 
 
 HTTPServer.request_queue_size = 256
-HTTPServer(("", int(sys.argv[1])), Handler).serve_forever()
+host, _, port = sys.argv[1].rpartition(":")
+HTTPServer((host, int(port)), Handler).serve_forever()

@@ -4,7 +4,7 @@ vars:
   synchronous: {default: FULL, values: ["OFF", NORMAL, FULL], help: PRAGMA synchronous}
 
 node:
-  command: python3 host.py {{.Port}} {{.Vars.synchronous}}
+  command: python3 host.py {{.Address}} {{.Vars.synchronous}}
 write: {request: "PUT /{{.Key}}", body: "{{.Value}}"}
 delete: DELETE /{{.Key}}
 read_all: GET /

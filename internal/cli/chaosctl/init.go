@@ -38,7 +38,7 @@ EXAMPLES
    chaosctl init
    chaosctl init --from compose.yaml
    chaosctl init --from client db.yaml
-   chaosctl init --from http --command 'python3 kv.py {{.Port}} {{.Dir}} {{.Peers}}' kv.yaml
+   chaosctl init --from http --command 'python3 kv.py {{.Address}} {{.Dir}} {{.Peers}}' kv.yaml
    chaosctl check-system kv.yaml
    chaosctl init --plugin shell freeze`,
 		Flags: []cli.Flag{
@@ -123,7 +123,7 @@ func (env Env) askAbout(e *custom.Example) error {
 		return byDefault
 	}
 	e.Protocol = ask("How do clients use your service: http, command, or client for a client library in Python?", custom.HTTP)
-	e.Command = ask("Which command starts a node? {{.Port}}, {{.Dir}} and {{.Peers}} stand for its port, its data folder and the other nodes", "an example store")
+	e.Command = ask("Which command starts a node? {{.Address}}, {{.Dir}} and {{.Peers}} stand for its host and port, its data folder and the other nodes", "an example store")
 	if e.Command == "an example store" {
 		e.Command = ""
 	}
