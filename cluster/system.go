@@ -56,6 +56,9 @@ type NodeConfig struct {
 
 	// SharesHost means that the node is an ordinary process on the network of this host. It is only set for the start of a node.
 	SharesHost bool
+	// Certificate is the path of a PEM file with a certificate for all nodes, its authority and its key. It is set with SharesHost, if the
+	// system's Binding has TLS.
+	Certificate string
 	// Relays has, by index, the addresses that the node must use for others so that faults can hit those connections. An element is empty
 	// if that of Addresses will do. Only a lab that shares the host has them.
 	Relays []string

@@ -17,7 +17,7 @@ func Kind() system.Kind {
 		Name: "ai-memory", Summary: "replicated memory server, every node accepts writes", Program: "ai-memory",
 		Port: func(node int) int { return firstPort + node },
 		Binding: func(node int) (system.Binding, error) {
-			return system.Binding{Port: firstPort + node, TakesPort: true}, nil
+			return system.Binding{Port: firstPort + node, TakesPort: true, ChecksUsers: true}, nil
 		},
 		Defaults: system.Defaults{
 			Guarantees: history.Guarantees{Durable: true, Convergent: true, CatchesUp: true, Bounded: true, MergesFields: true},

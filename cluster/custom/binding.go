@@ -70,7 +70,13 @@ func (b bindings) of(node int) (system.Binding, error) {
 			return system.Binding{}, fmt.Errorf("%s.user: the nodes can only run as the user of chaosctl: remove the key, or run chaosctl as %s", path, n.User)
 		}
 	}
-	binding := system.Binding{Port: n.Port, OtherPorts: slices.Sorted(maps.Values(n.Ports)), HasNoPort: n.hasNoPort, Socket: n.socket}
+	if setting := n.privacy.conflict; setting != "" {
+		return system.Binding{}, fmt.Errorf("%s.settings.%s: chaosctl needs the server's TLS to keep other users of this host out: remove it", path, setting)
+	}
+	binding := system.Binding{
+		Port: n.Port, OtherPorts: slices.Sorted(maps.Values(n.Ports)), HasNoPort: n.hasNoPort,
+		Socket: n.privacy.socket, TLS: n.privacy.tls, KeyedOffsets: n.privacy.keyedOffsets,
+	}
 	if slices.ContainsFunc(b.requests.all, b.mayUseLocalhost) {
 		binding.LocalhostPorts = append([]int{n.Port}, binding.OtherPorts...) // tools such as redis-cli connect there by default
 	}
@@ -106,7 +112,7 @@ func (b bindings) mayUseLocalhost(r *request.Request) bool {
 		if n.system != "" && r == start.ready {
 			return false
 		}
-		hasOwnEnvironment := n.socket != "" || n.system == rabbitMQSystem
+		hasOwnEnvironment := n.system != "" && n.system != redisSystem && n.system != natsSystem
 		if hasOwnEnvironment && slices.Contains(start.all(), r) {
 			return false
 		}

@@ -71,7 +71,7 @@ func TestBindingRefusals(t *testing.T) {
 
 func TestInstalledServersLeaveLocalhostAlone(t *testing.T) {
 	t.Parallel()
-	for name, socket := range map[string]string{"postgres": "data/.s.PGSQL.5432", "mysql": "data/socket", "redis": "", "rabbitmq": "", "nats": ""} {
+	for name, socket := range map[string]string{"postgres": "data/.s.PGSQL.5432", "mysql": "data/socket", "redis": "redis.sock", "rabbitmq": "", "nats": ""} {
 		d, err := custom.Parse("roles: {db: {system: "+name+"}, app: {command: 'true {{.Address}}'}}\noperations: {get: GET /}", t.TempDir())
 		if err != nil {
 			t.Fatal(err)
@@ -79,6 +79,19 @@ func TestInstalledServersLeaveLocalhostAlone(t *testing.T) {
 		got, err := d.Kind().Binding(0)
 		if err != nil || got.Socket != socket || !got.TakesPort || got.IgnoresHost || len(got.LocalhostPorts) > 0 {
 			t.Errorf("%s: %+v, %v", name, got, err)
+		}
+	}
+}
+
+func TestOwnTLSOfABrokerNeedsASandbox(t *testing.T) {
+	t.Parallel()
+	for _, role := range []string{"{system: nats, settings: {tls: '{}'}}", "{system: rabbitmq, settings: {ssl_options.verify: verify_none}}"} {
+		d, err := custom.Parse("roles: {db: "+role+", app: {command: 'true {{.Address}}'}}\noperations: {get: GET /}", t.TempDir())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := d.Kind().Binding(0); err == nil || !strings.Contains(err.Error(), "keep other users of this host out") {
+			t.Errorf("%s: %v", role, err)
 		}
 	}
 }

@@ -103,7 +103,7 @@ type Node struct {
 	AfterStart []Operation `yaml:"after_start"` // steps after each start of each node, before ready
 
 	system             string         // the installed server that has filled in the keys
-	socket             string         // on which that server listens if it shares the host, in its folder
+	privacy            privacy        // of that server
 	hasSystemUser      bool           // that server has chosen User
 	hasNoPort          bool           // port: none
 	container          container.Spec // further settings of the image

@@ -33,6 +33,14 @@ const (
 // unprivilegedID runs the servers that refuse to run as root.
 const unprivilegedID = "65534"
 
+// privacy says how an installed server keeps other users out if it shares the host. See system.Binding.
+type privacy struct {
+	socket       string
+	tls          system.TLSMode
+	keyedOffsets []int
+	conflict     string // a setting that rules this out
+}
+
 // completeSystem fills in the keys of a role that runs an installed server. From then on, it is a role like any other.
 func (r *role) completeSystem(d *Definition, m *mistakes, path string) {
 	if r.System == "" {
@@ -66,7 +74,7 @@ func (r *role) completeSystem(d *Definition, m *mistakes, path string) {
 	r.Command = preset.Command
 	r.Init = preset.Init
 	r.Setup = slices.Concat(r.Setup, preset.Setup)
-	r.socket = preset.socket
+	r.privacy = preset.privacy
 	r.hasSystemUser = r.User == "" && preset.User != ""
 	r.User = cmp.Or(r.User, preset.User)
 	r.Ready = cmp.Or(r.Ready, preset.Ready)
@@ -119,7 +127,7 @@ func postgresNode(settings map[string]string) (n Node, missing error) {
 	}
 	program := func(name string) string { return literal(filepath.Join(filepath.Dir(server), name)) }
 	all := append(database.PostgresMemory(),
-		"port={{.Port}}", "listen_addresses=*", "unix_socket_directories=", "hba_file={{.Dir}}/hba.conf",
+		"port={{.Port}}", "listen_addresses={{if .IsOnOtherHost}}{{.Host}}{{else}}*{{end}}", "unix_socket_directories=", "hba_file={{.Dir}}/hba.conf",
 		"max_connections=300", "shared_buffers=16MB", "jit=off",
 	)
 	for _, name := range slices.Sorted(maps.Keys(settings)) {
@@ -130,7 +138,7 @@ func postgresNode(settings map[string]string) (n Node, missing error) {
 	const socket = ".s.PGSQL.5432"
 	const onlySocket = " {{if .SharesHost}}--port=5432 --listen_addresses= --unix_socket_directories=. --unix_socket_permissions=0700{{end}}"
 	n = Node{
-		Port: port, User: unprivilegedID, socket: "data/" + socket,
+		Port: port, User: unprivilegedID, privacy: privacy{socket: "data/" + socket},
 		Files: map[string]string{
 			"hba.conf": "host all all all trust\nhost replication all all trust\nlocal all all trust\nlocal replication all trust\n",
 			"psqlrc":   "\\set ON_ERROR_STOP on\n", // otherwise a setup with a broken schema succeeds
@@ -175,8 +183,24 @@ func redisNode(settings map[string]string) (n Node, missing error) {
 	if password := settings["requirepass"]; password != "" {
 		ping = append(ping, "-a", password)
 	}
-	// The port opens before the data is loaded. Until then, PING gets an error.
-	return Node{Port: port, Command: name + "-server " + quoted(args), Ready: &Operation{Command: name + "-cli " + quoted(ping) + " PING"}}, missing
+	return Node{
+		Port: port, privacy: privacy{socket: database.RedisSocket},
+		Command: name + "-server " + quoted(args) + " {{if .SharesHost}}" + strings.Join(database.RedisSocketArgs(), " ") + "{{end}}",
+		// The port opens before the data is loaded. Until then, PING gets an error.
+		Ready: &Operation{Command: name + "-cli " + quoted(ping) + " PING"},
+	}, missing
+}
+
+// openPorts implements system.Kind.OpenPorts.
+func (t *topology) openPorts(node int) []int {
+	if node >= t.roles.Size() {
+		return nil
+	}
+	n, _ := t.node(node)
+	if n.system == "" {
+		return nil
+	}
+	return slices.AppendSeq([]int{n.Port}, maps.Values(n.Ports))
 }
 
 // findProgram returns the path, without links, of the first installed program, or else the first name. It also looks where

@@ -43,11 +43,12 @@ func mysqlNode(settings map[string]string, programs ...string) (n Node, missing 
 	}
 	// The server has no password. On the network of the host, it has only a socket in a folder that other users cannot enter.
 	lines = append(lines, "{{if .SharesHost}}skip_networking\nsocket=socket{{end}}")
+	lines = append(lines, "{{if .IsOnOtherHost}}bind_address={{.Host}}{{end}}")
 	if os.Geteuid() == 0 {
 		lines = append(lines, "{{if .SharesHost}}user=root{{end}}")
 	}
 	return Node{
-		Port: port, User: unprivilegedID, socket: "data/socket",
+		Port: port, User: unprivilegedID, privacy: privacy{socket: "data/socket"},
 		Files: map[string]string{
 			"my.cnf": strings.Join(lines, "\n") + "\n",
 			// Clients read this file last, so the host's settings cannot lead them to the host's server.

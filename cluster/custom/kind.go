@@ -42,6 +42,7 @@ func kindOf(d *Definition) system.Kind {
 		},
 		ReadTimeout:     limits.list,
 		Port:            s.topology.portOf,
+		OpenPorts:       s.topology.openPorts,
 		Binding:         func(node int) (system.Binding, error) { return bindingOf(d, s, node) },
 		Roles:           d.roles,
 		Images:          s.launcher.images(),

@@ -42,7 +42,7 @@ func (l *launcher) words(command string, v expand.Variables) ([]string, error) {
 			continue
 		}
 		path := filepath.Join(l.folder, word)
-		if isInHome(all, i) && !v.IsRemote {
+		if isInHome(all, i) && !v.IsOnOtherHost() {
 			path = inHome(word)
 		}
 		if info, err := os.Stat(path); err == nil && !filepath.IsAbs(word) && info.Mode().IsRegular() {
@@ -86,7 +86,7 @@ func (l *launcher) nodeCommand(text string, v expand.Variables) *exec.Cmd {
 		return l.containerCommand(container.Step, text, v, nil)
 	}
 	cmd := l.command(text, v)
-	if v.IsRemote && len(cmd.Args) > 0 {
+	if v.IsOnOtherHost() && len(cmd.Args) > 0 {
 		cmd.Err = nil // the program and its interpreter must be on the other host
 	}
 	if all, err := expand.Words(text, v); err == nil && l.topology.isRemote(v.Node) { // its host looks for the program

@@ -193,8 +193,7 @@ func (t *topology) exampleNode() cluster.NodeConfig {
 
 // variables returns the variables that every template on a node has.
 func (t *topology) variables(n cluster.NodeConfig) expand.Variables {
-	v := expand.Variables{Fields: t.common, IsRemote: n.Remote, Disk: n.Dir}
-	v = v.WithSharedHost(n.SharesHost)
+	v := expand.Variables{Fields: t.common, Disk: n.Dir}.WithLab(n)
 	v.Node = n.Index
 	v.Port = t.portAt(n.Index, n.Address())
 	v.Ports = t.ports(n.Index)

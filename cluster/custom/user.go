@@ -48,7 +48,7 @@ func (l *launcher) setUser(cmd *exec.Cmd, v expand.Variables) error {
 	if v.SharesHost() && node.hasSystemUser {
 		return nil // see leaveRoot
 	}
-	if v.IsRemote {
+	if v.IsOnOtherHost() {
 		cmd.Env = append([]string{"USER=" + node.User}, cmd.Env...)
 		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{}}
 		return nil

@@ -22,6 +22,10 @@ const (
 	clientPort = "2379"
 	peerPort   = "2380"
 
+	// These Unix sockets replace the ports on the network of the host. etcd takes only names in the form of an address.
+	clientSocket = "localhost:" + clientPort
+	peerSocket   = "localhost:" + peerPort
+
 	// A local network needs less than the defaults of 100 ms and 1 s, and a new leader is found sooner.
 	heartbeatMS = "50"
 	electionMS  = "500"
@@ -68,15 +72,22 @@ func (a *Adapter) Command(n cluster.NodeConfig) *exec.Cmd {
 	if n.Replaced {
 		state = "existing"
 	}
+	forClients := url(n.Address(), clientPort)
+	forPeers := url(n.Address(), peerPort)
+	if n.SharesHost {
+		forClients = "unix://" + clientSocket
+		forPeers = "unix://" + peerSocket
+	}
 	cmd := exec.Command(a.options.Program,
 		"--name", name(n.Index), "--data-dir", filepath.Join(n.Dir, "data"),
-		"--listen-peer-urls", url(n.Address(), peerPort), "--initial-advertise-peer-urls", url(n.Address(), peerPort),
-		"--listen-client-urls", url(n.Address(), clientPort), "--advertise-client-urls", url(n.Address(), clientPort),
+		"--listen-peer-urls", forPeers, "--initial-advertise-peer-urls", url(n.Address(), peerPort),
+		"--listen-client-urls", forClients, "--advertise-client-urls", url(n.Address(), clientPort),
 		"--initial-cluster", strings.Join(members, ","), "--initial-cluster-state", state,
 		"--heartbeat-interval", heartbeatMS, "--election-timeout", electionMS, "--logger", "zap",
 		"--strict-reconfig-check=false", // it refuses a new member for 5 s after each lost connection
 	)
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + n.Dir, "TMPDIR=" + n.Dir}
+	cmd.Dir = n.Dir
 	a.thresholds.apply(cmd)
 	return cmd
 }

@@ -15,8 +15,9 @@ func Kind() system.Kind {
 		Name: "etcd", Summary: "key-value store with Raft", Program: "etcd", Package: "etcd-server",
 		Port:       func(int) int { return 2379 },
 		NamedPorts: map[string][]int{"client": {2379}, "peer": {2380}},
+		OpenPorts:  func(int) []int { return []int{2379, 2380} },
 		Binding: func(int) (system.Binding, error) {
-			return system.Binding{Port: 2379, OtherPorts: []int{2380}}, nil
+			return system.Binding{Port: 2379, OtherPorts: []int{2380}, Socket: clientSocket, OtherSockets: map[int]string{2380: peerSocket}}, nil
 		},
 		Defaults: system.Defaults{
 			Guarantees: history.Guarantees{Durable: true, Convergent: true, CatchesUp: true, Bounded: true, Linearizable: true, ReadYourWrites: true},

@@ -20,6 +20,7 @@ import (
 
 const (
 	clientPort  = "4222"
+	tlsPort     = "4223" // see system.Binding.TLS
 	clusterPort = "6222"
 	stream      = "chaos"
 
@@ -49,8 +50,12 @@ func New(o Options) *Adapter { return &Adapter{options: o} }
 
 // Command implements cluster.System.
 func (a *Adapter) Command(n cluster.NodeConfig) *exec.Cmd {
+	port := clientPort
+	if n.Certificate != "" {
+		port = tlsPort
+	}
 	args := []string{
-		"--server_name", name(n.Index), "--addr", n.Address(), "--port", clientPort,
+		"--server_name", name(n.Index), "--addr", n.Address(), "--port", port,
 		"--jetstream", "--store_dir", filepath.Join(n.Dir, "data"),
 	}
 	if len(n.Addresses) > 1 {

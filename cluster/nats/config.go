@@ -2,6 +2,7 @@ package nats
 
 import (
 	"fmt"
+	"net"
 
 	"chaosctl/cluster"
 )
@@ -11,12 +12,10 @@ const replicaTag = "replica"
 
 // replicaConfig keeps a direct get at the node that receives it. By default, any replica of the cluster may answer (NATS ADR-31),
 // so that no reading would be of one node. Replication uses the system account and other subjects.
-const replicaConfig = `server_tags: [%q]
-cluster {
-  listen: "%s:%s"
-  permissions { export { deny: [%q] } }
-}
-`
+const replicaConfig = "permissions { export { deny: [%q] } }\n"
+
+// tlsConfig admits only clients or routes with the certificate of the lab.
+const tlsConfig = "tls { cert_file: %[1]q, key_file: %[1]q, ca_file: %[1]q, verify: true, timeout: 30 }\n"
 
 // syncConfig is known since version 2.10.
 const syncConfig = "jetstream { sync_interval: always }\n"
@@ -27,10 +26,17 @@ const pingConfig = "ping_interval: \"15s\"\n"
 
 // config returns the settings of a node that have no flag.
 func (a *Adapter) config(n cluster.NodeConfig) (text []byte) {
+	var ofRoutes string
+	if n.Certificate != "" {
+		ofRoutes = fmt.Sprintf(tlsConfig, n.Certificate)
+		text = fmt.Appendf(text, tlsConfig+"client_advertise: %[2]q\n", n.Certificate, client(n))
+	}
 	if len(n.Addresses) > 1 && n.Index < maxReplicas {
-		text = fmt.Appendf(nil, replicaConfig, replicaTag, n.Address(), clusterPort, directGet)
+		ofRoutes += fmt.Sprintf(replicaConfig, directGet)
+		text = fmt.Appendf(text, "server_tags: [%q]\n", replicaTag)
 	}
 	if len(n.Addresses) > 1 {
+		text = fmt.Appendf(text, "cluster {\nlisten: %q\n%s}\n", net.JoinHostPort(n.Address(), clusterPort), ofRoutes)
 		text = append(text, pingConfig...)
 	}
 	if a.syncsAlways {

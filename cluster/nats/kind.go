@@ -13,9 +13,10 @@ import (
 func Kind() system.Kind {
 	return system.Kind{
 		Name: "nats", Summary: "NATS JetStream, a stream with three replicas", Program: "nats-server", Package: "nats-server",
-		Weakness: "JetStream acknowledges a write before it is synced to a disk, so a power cut on most nodes can lose it.",
+		Weakness:  "JetStream acknowledges a write before it is synced to a disk, so a power cut on most nodes can lose it.",
+		OpenPorts: func(int) []int { return []int{4222, 6222} },
 		Binding: func(int) (system.Binding, error) {
-			return system.Binding{Port: 4222, OtherPorts: []int{6222}}, nil
+			return system.Binding{Port: 4222, OtherPorts: []int{6222}, TLS: system.TLSAfterNATSInfo, KeyedOffsets: []int{6222 - 4222}}, nil
 		},
 		Defaults: system.Defaults{
 			Guarantees: history.Guarantees{

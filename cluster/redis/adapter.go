@@ -20,6 +20,8 @@ import (
 const (
 	serverPort   = "6379"
 	sentinelPort = "26379"
+	// sentinelSocket replaces the port on the network of the host.
+	sentinelSocket = "sentinel.sock"
 
 	readyInterval = 10 * time.Millisecond
 	// askTimeout bounds a question to one node, which may be cut off.
@@ -62,6 +64,9 @@ func (a *Adapter) Command(n cluster.NodeConfig) *exec.Cmd {
 		[]string{"--replica-announce-ip", n.Address(), "--repl-diskless-sync-delay", "0", "--repl-ping-replica-period", "1"},
 		strings.Fields(a.thresholds),
 	)
+	if n.SharesHost {
+		args = slices.Concat(args, database.RedisSocketArgs(), []string{"--replica-announce-port", serverPort})
+	}
 	if primary != n.Index {
 		args = append(args, "--replicaof", n.Addresses[primary], serverPort)
 	}

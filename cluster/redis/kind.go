@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/internal/database"
 	"chaosctl/cluster/system"
 	"chaosctl/metrics/history"
 )
@@ -12,9 +13,10 @@ import (
 func Kind(synchronous bool) system.Kind {
 	k := system.Kind{
 		Name: "redis-wait", Summary: "Redis with Sentinel, WAIT 1 and appendfsync always", Program: "redis-server", Package: "redis-server",
-		Weakness: "WAIT does not bind Sentinel, so a failover to a replica that lacks an acknowledged write can lose it.",
+		Weakness:  "WAIT does not bind Sentinel, so a failover to a replica that lacks an acknowledged write can lose it.",
+		OpenPorts: func(int) []int { return []int{6379, 26379} },
 		Binding: func(int) (system.Binding, error) {
-			return system.Binding{Port: 6379, OtherPorts: []int{26379}}, nil
+			return system.Binding{Port: 6379, OtherPorts: []int{26379}, Socket: database.RedisSocket, OtherSockets: map[int]string{26379: sentinelSocket}}, nil
 		},
 		Defaults: system.Defaults{
 			Guarantees: history.Guarantees{Durable: true, Convergent: true, CatchesUp: true, Bounded: true},

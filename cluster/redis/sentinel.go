@@ -79,7 +79,11 @@ func writeSentinelConfig(n cluster.NodeConfig, primary int) (path string, err er
 	}
 	var text strings.Builder
 	line := func(format string, args ...any) { fmt.Fprintf(&text, format+"\n", args...) }
-	line("port %s", sentinelPort)
+	if n.SharesHost {
+		line("port 0\nunixsocket %s\nunixsocketperm 700\nsentinel announce-port %s", sentinelSocket, sentinelPort)
+	} else {
+		line("port %s", sentinelPort)
+	}
 	line("protected-mode no")
 	line("bind %s", n.Address())
 	line("dir %q", n.Dir)

@@ -11,8 +11,30 @@ type Binding struct {
 	TakesPort   bool // the adapter accepts cluster.NodeConfig.Addresses with ports, which replace Port
 	IgnoresHost bool // the node is not told its address, so it needs TakesPort
 	HasNoPort   bool // clients do not connect to the node
+	ChecksUsers bool // the node keeps the other users of the host out by itself
 
 	// Socket is the path of a Unix socket in the node's folder, if the node listens there instead of on TCP. The lab then listens at the
 	// node's address, and keeps the other users of the host out. See cluster.NodeConfig.SharesHost.
 	Socket string
+	// OtherSockets does the same for OtherPorts, by their numbers.
+	OtherSockets map[int]string
+	// TLS replaces Socket for a server that cannot listen on one. The node listens at TLSPortOffset above its port, and admits only
+	// clients with cluster.NodeConfig.Certificate. Its own clients need no TLS, because the lab adds that.
+	TLS TLSMode
+	// KeyedOffsets are the distances from the node's port to those that demand a secret of their own. A node with Socket or TLS may
+	// open no other TCP port.
+	KeyedOffsets []int
 }
+
+// TLSMode says when a server expects the handshake.
+type TLSMode int
+
+// The modes of Binding.TLS.
+const (
+	NoTLS            TLSMode = iota
+	TLSAtOnce                // with the first byte
+	TLSAfterNATSInfo         // after its line INFO
+)
+
+// TLSPortOffset is the distance from the port of a node with Binding.TLS to the one on which it listens.
+const TLSPortOffset = 1

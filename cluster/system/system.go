@@ -59,6 +59,10 @@ type Kind struct {
 	// Port returns the port on which a node answers HTTP requests, such as those of a fault file. It may be nil.
 	Port func(node int) int
 
+	// OpenPorts returns the TCP ports at the address of a node that need no password. On other machines, only the hosts of the campaign
+	// can connect to them. It may be nil.
+	OpenPorts func(node int) []int
+
 	// NamedPorts has ports by the names that faults accept for them. It may be nil.
 	NamedPorts map[string][]int
 

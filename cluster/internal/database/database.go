@@ -23,3 +23,11 @@ func RedisArgs(host, port, dir, fsync string) []string {
 		"--port", port, "--bind", host, "--protected-mode", "no", "--dir", dir, "--appendonly", "yes", "--appendfsync", fsync, "--save", "",
 	}
 }
+
+// RedisSocket is the Unix socket of RedisSocketArgs, in the folder of the server.
+const RedisSocket = "redis.sock"
+
+// RedisSocketArgs follow RedisArgs, and replace the port by a socket that other users cannot open.
+func RedisSocketArgs() []string {
+	return []string{"--port", "0", "--unixsocket", RedisSocket, "--unixsocketperm", "700"}
+}

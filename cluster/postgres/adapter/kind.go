@@ -19,6 +19,7 @@ const sandboxTemplate = "/run/chaosctl-postgres"
 func Kind(synchronous bool) system.Kind {
 	k := system.Kind{
 		Name: "postgres-sync", Summary: "PostgreSQL with synchronous streaming replication", Program: "postgres", Package: "postgresql",
+		OpenPorts: func(int) []int { return []int{5432, 8008} },
 		Binding: func(int) (system.Binding, error) {
 			return system.Binding{Port: 5432}, errors.New("its nodes let every user of this host in as a superuser, without a password")
 		},

@@ -86,6 +86,18 @@ func (e endpoint) allows(l procs.Listener) bool {
 	return hasOwnAddress || e.isInSlot(l) || isRandom
 }
 
+// isPrivate reports whether only the lab reaches the node, so that it can keep other users out.
+func (e endpoint) isPrivate() bool { return e.Socket != "" || e.usesTLS() }
+
+func (e endpoint) usesTLS() bool { return e.TLS != system.NoTLS }
+
+// isExposedBy reports whether a TCP listener of a private node would let other users in, as a port for monitoring does.
+func (e endpoint) isExposedBy(l procs.Listener) bool {
+	offset := int(l.Address.Port()) - e.port()
+	demandsSecret := e.usesTLS() && offset == system.TLSPortOffset || slices.Contains(e.KeyedOffsets, offset)
+	return e.isPrivate() && !demandsSecret
+}
+
 // accepts reports whether a listener gets the connections to an address.
 func accepts(l procs.Listener, to netip.AddrPort) bool {
 	bound := l.Address.Addr()

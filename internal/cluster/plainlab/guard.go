@@ -128,6 +128,10 @@ func (g *guard) findConflict(destinations []netip.AddrPort) string {
 				return fmt.Sprintf("%s listens on %v, and could get the requests of the campaign: stop it, or describe another port", name, l.Address)
 			}
 		}
+		if owner >= 0 && g.endpoints[owner].isExposedBy(l) {
+			return fmt.Sprintf("node %d listens on %v, where every user of this host could connect: "+
+				"remove the setting that opens this port, or use a sandbox", owner, l.Address)
+		}
 		if owner >= 0 && !g.endpoints[owner].allows(l) {
 			return cannotShare(owner, l)
 		}
@@ -211,6 +215,14 @@ func (g *guard) awaitListener(ctx context.Context, n cluster.NodeConfig) error {
 		}
 		return nil
 	})
+}
+
+// listensOn reports whether a process of a node listens on an address.
+func (g *guard) listensOn(node int, address netip.AddrPort) bool {
+	_ = g.CheckPorts() // Err reports a conflict
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return slices.Contains(g.listening()[node], address)
 }
 
 // adoptPort reports whether a node listens on its port. If that is unknown, any port at its address counts, and is guarded from now on.

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"os/exec"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -18,6 +20,7 @@ import (
 	"chaosctl/internal/cluster/sandboxlab"
 	"chaosctl/internal/sys/claim"
 	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/sys/relay"
 	"chaosctl/internal/sys/wait"
 )
 
@@ -33,6 +36,7 @@ type plainLab struct {
 	machine      *machine
 	network      *network
 	private      map[int]*privateServer // by node
+	certificate  *certificate           // nil unless a node needs it
 	current      atomic.Pointer[cluster.Cluster]
 	claims       claim.Set
 	stopReaping  func()
@@ -54,6 +58,9 @@ func open(ctx context.Context, service system.Kind, nodes int) (lab.Lab, error) 
 	if err == nil {
 		ofRelays, err = claimEndpoints(ctx, &l.claims, service, nodes)
 	}
+	if err == nil && slices.ContainsFunc(endpoints, endpoint.usesTLS) {
+		l.certificate, err = newCertificate(endpoints)
+	}
 	if err != nil {
 		l.claims.Release()
 		return nil, unavailable(service, err)
@@ -64,8 +71,8 @@ func open(ctx context.Context, service system.Kind, nodes int) (lab.Lab, error) 
 	l.network = newNetwork(l.machine, newRelays(endpoints, ofRelays))
 	for node, e := range endpoints {
 		l.destinations = append(l.destinations, ofRelays[node].destinations()...)
-		if e.Socket != "" {
-			l.private[node] = &privateServer{endpoint: e}
+		if e.isPrivate() {
+			l.private[node] = &privateServer{endpoint: e, admits: l.network.admits, ports: map[int]relay.Port{}}
 		}
 	}
 	l.stopReaping = procs.ReapOrphans()
@@ -99,9 +106,7 @@ func (l *plainLab) follow(listening [][]netip.AddrPort) {
 		if !nodes.Nodes()[node].Running() {
 			server.refuse()
 		}
-		if server.accepts() {
-			listening[node] = append(listening[node], server.at(server.endpoint.port()))
-		}
+		listening[node] = server.listening()
 	}
 	l.network.relays.follow(listening)
 }
@@ -130,6 +135,15 @@ func (l *plainLab) NewCluster(server cluster.Server, configs []cluster.NodeConfi
 	}
 	l.network.relays.closeAll()
 	runtime := guardedRuntime{sandboxlab.NewRuntime(l.machine, len(configs)), l}
+	configs = slices.Clone(configs)
+	for i := range configs {
+		if l.endpoints[i].usesTLS() {
+			configs[i].Certificate = l.certificate.path
+		}
+		if private := l.private[i]; private != nil {
+			runtime.WrapCommand(i, func(*exec.Cmd) error { return private.prepareFolder(configs[i].Dir) })
+		}
+	}
 	nodes, err := cluster.NewFor(server, runtime, l.network.adopt(configs), cluster.Options{LogDir: logDir})
 	if err != nil {
 		return nil, err
@@ -145,6 +159,9 @@ func (l *plainLab) Close() error {
 	l.network.relays.closeAll()
 	for _, server := range l.private {
 		server.close()
+	}
+	if l.certificate != nil {
+		_ = l.certificate.file.Close() // it is in memory
 	}
 	l.machine.spawner.Close()
 	l.stopReaping()
@@ -162,7 +179,7 @@ type guardedRuntime struct {
 func (r guardedRuntime) AwaitOwnPort(ctx context.Context, n cluster.NodeConfig) error {
 	l := r.lab
 	if server := l.private[n.Index]; server != nil {
-		err := server.open(ctx, n)
+		err := server.open(ctx, n, l.backendsOf(n))
 		return cmp.Or(l.CheckPorts(), err) // a conflict explains why the port does not open
 	}
 	err := l.awaitListener(ctx, n)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"os"
 	"slices"
 	"sync"
 	"time"
@@ -89,7 +90,7 @@ func (n *network) Intercept(_ context.Context, node int, handle handler) (stop f
 
 // serve leads a connection at a relay through the handlers of its sender.
 func (n *network) serve(conn *net.TCPConn, to int, target netip.AddrPort) {
-	if n.machine.endpoints[to].Socket != "" && !owner.Admits(conn) {
+	if !n.admitsTo(conn, to) {
 		relay.Reset(conn)
 		return
 	}
@@ -104,6 +105,33 @@ func (n *network) serve(conn *net.TCPConn, to int, target netip.AddrPort) {
 	pass(conn, to, handlers, func(ctx context.Context) (*net.TCPConn, error) {
 		return new(net.Dialer).DialTCP(ctx, "tcp4", netip.AddrPort{}, target)
 	})
+}
+
+// admits reports whether a connection comes from this user or root, or from the program of a node that has become another user, as the
+// workers of nginx do. A mark alone does not prove that, because every user can set it.
+func (n *network) admits(conn net.Conn) bool {
+	if owner.Admits(conn) {
+		return true
+	}
+	peer, isOpen := owner.PeerOf(conn)
+	if !isOpen {
+		return false
+	}
+	_, isOwn := n.holders.Find(peer, func(pid int) bool {
+		return n.machine.nodeOf(pid) != noNode && !isInOwnSession(pid) && slices.Contains(procs.Lineage(pid), os.Getpid())
+	})
+	return isOwn
+}
+
+// admitsTo also admits a sender that has already closed its socket, and so has no user, if the node itself admits everybody. It may
+// have written a message that needs no response.
+func (n *network) admitsTo(conn net.Conn, node int) bool {
+	if n.admits(conn) {
+		return true
+	}
+	_, isOpen := owner.PeerOf(conn)
+	e := n.machine.endpoints[node]
+	return !isOpen && !e.isPrivate() && !e.ChecksUsers
 }
 
 // senderOf takes every process that belongs to no node for the caller, which may be a browser or a test runner outside chaosctl.

@@ -2,84 +2,112 @@ package plainlab
 
 import (
 	"context"
-	"fmt"
+	"errors"
+	"io/fs"
+	"maps"
 	"net"
+	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 
-	"golang.org/x/sys/unix"
-
 	"chaosctl/cluster"
-	"chaosctl/internal/sys/owner"
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/relay"
 )
 
-// privateServer is a node with a system.Binding.Socket. The lab listens at its address in its place, and admits only this user.
+// privateServer is a node that other users cannot reach by itself: see endpoint.isPrivate. The lab listens at its address in its place.
 type privateServer struct {
 	endpoint
+	admits  func(net.Conn) bool
 	serving sync.WaitGroup
 
-	mu     sync.Mutex // guards the fields below
-	port   relay.Port // empty until the node first listens
-	path   string     // of the socket
-	isOpen bool
+	mu       sync.Mutex         // guards the fields below
+	ports    map[int]relay.Port // empty until the node first listens
+	backends map[int]backend    // by port
+	isOpen   bool
 }
 
-// open waits until a node that has just been started listens on its socket.
-func (p *privateServer) open(ctx context.Context, n cluster.NodeConfig) error {
-	path := filepath.Join(n.Dir, p.Socket)
-	p.refuse()
-	err := cluster.AwaitOutput(ctx, n, pollInterval, func(ctx context.Context) error {
-		conn, err := dialSocket(ctx, path)
-		if err != nil {
-			return fmt.Errorf("the node does not listen on %s: %w", p.Socket, err)
+// prepareFolder precedes each start. It removes the sockets of a killed server, and keeps other users from the new ones and from the
+// data, whatever the umask is. A server that runs as another user has got the folder, and does both itself.
+func (p *privateServer) prepareFolder(dir string) error {
+	for _, socket := range slices.AppendSeq([]string{p.Socket}, maps.Values(p.OtherSockets)) {
+		if socket != "" {
+			_ = os.Remove(filepath.Join(dir, socket)) // the server reports one that is in its way
 		}
-		return conn.Close()
-	})
-	if err != nil {
+	}
+	if err := os.Chmod(dir, 0o700); !errors.Is(err, fs.ErrPermission) {
 		return err
+	}
+	return nil
+}
+
+// open waits until a node that has just been started listens at all its backends.
+func (p *privateServer) open(ctx context.Context, n cluster.NodeConfig, backends map[int]backend) error {
+	p.refuse()
+	for _, b := range backends {
+		if err := cluster.AwaitOutput(ctx, n, pollInterval, b.probe); err != nil {
+			return err
+		}
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.path = path
-	if p.port.TCPListener == nil {
-		p.port, err = relay.Listen(ctx, p.at(p.endpoint.port()))
-		if err != nil {
+	p.backends = backends
+	p.isOpen = true
+	for number := range backends {
+		if err := p.openPort(ctx, number); err != nil {
 			return err
 		}
-		port := p.port
-		p.serving.Go(func() { port.Serve(p.serve) })
 	}
-	err = p.port.SetOpen(true)
-	p.isOpen = err == nil
-	return err
+	return nil
+}
+
+// openPort needs mu.
+func (p *privateServer) openPort(ctx context.Context, number int) error {
+	if port, exists := p.ports[number]; exists {
+		return port.SetOpen(true)
+	}
+	port, err := relay.Listen(ctx, p.at(number))
+	if err != nil {
+		return err
+	}
+	p.ports[number] = port
+	p.serving.Go(func() { port.Serve(func(conn *net.TCPConn) { p.serve(conn, number) }) })
+	return nil
 }
 
 func (p *privateServer) refuse() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.isOpen {
-		_ = p.port.SetOpen(false) // else serve resets the connections
-		p.isOpen = false
+	if !p.isOpen {
+		return
 	}
+	for _, port := range p.ports {
+		_ = port.SetOpen(false) // else serve resets the connections
+	}
+	p.isOpen = false
 }
 
-func (p *privateServer) accepts() bool {
+// listening returns the addresses that accept connections now.
+func (p *privateServer) listening() []netip.AddrPort {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.isOpen
+	if !p.isOpen {
+		return nil
+	}
+	return each.Map(slices.Collect(maps.Keys(p.ports)), p.at)
 }
 
-func (p *privateServer) serve(conn *net.TCPConn) {
-	if !owner.Admits(conn) {
+func (p *privateServer) serve(conn *net.TCPConn, port int) {
+	if !p.admits(conn) {
 		relay.Reset(conn)
 		return
 	}
 	p.mu.Lock()
-	path := p.path
+	b := p.backends[port]
 	p.mu.Unlock()
-	server, err := dialSocket(context.Background(), path)
+	server, err := b.connect(conn)
 	if err != nil {
 		relay.Reset(conn)
 		return
@@ -87,21 +115,10 @@ func (p *privateServer) serve(conn *net.TCPConn) {
 	relay.Join(conn, server)
 }
 
-// dialSocket goes through a descriptor of the folder, because the path of a Unix socket has at most 107 bytes.
-func dialSocket(ctx context.Context, path string) (*net.UnixConn, error) {
-	dir, err := os.OpenFile(filepath.Dir(path), unix.O_PATH, 0)
-	if err != nil {
-		return nil, err
-	}
-	defer dir.Close()
-	short := fmt.Sprintf("/proc/self/fd/%d/%s", dir.Fd(), filepath.Base(path))
-	return new(net.Dialer).DialUnix(ctx, "unix", nil, &net.UnixAddr{Name: short, Net: "unix"})
-}
-
 func (p *privateServer) close() {
 	p.mu.Lock()
-	if p.port.TCPListener != nil {
-		_ = p.port.Close()
+	for _, port := range p.ports {
+		_ = port.Close()
 	}
 	p.mu.Unlock()
 	p.serving.Wait()

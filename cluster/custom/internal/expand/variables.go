@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/cluster"
 	"chaosctl/cluster/custom/internal/jq"
 )
 
@@ -16,10 +17,9 @@ import (
 type Variables struct {
 	Fields
 
-	Saved    map[string]json.RawMessage // those of Values that come from responses, with their types
-	Seed     uint64                     // of random; 0 outside the operations of an application
-	Disk     string                     // the folder of the node; with an image, Dir lies in it
-	IsRemote bool                       // the node runs on another host
+	Saved map[string]json.RawMessage // those of Values that come from responses, with their types
+	Seed  uint64                     // of random; 0 outside the operations of an application
+	Disk  string                     // the folder of the node; with an image, Dir lies in it
 
 	unescaped  map[string]string // by the escaped texts; see encodeBase64
 	escape     func(string) string
@@ -80,8 +80,10 @@ type Fields struct {
 	Offset int    // number of rows on earlier pages
 	Page   int    // from 1
 
-	client     string
-	sharesHost bool
+	client      string
+	sharesHost  bool
+	certificate string
+	isRemote    bool
 }
 
 // Client is {{.Client}}. It is a method, so that a template outside a request gets an error and no empty string.
@@ -101,9 +103,17 @@ func (v Variables) WithClient(number int) Variables {
 // SharesHost is cluster.NodeConfig.SharesHost, for the templates of installed servers.
 func (f Fields) SharesHost() bool { return f.sharesHost }
 
-// WithSharedHost sets SharesHost.
-func (v Variables) WithSharedHost(sharesHost bool) Variables {
-	v.sharesHost = sharesHost
+// LabCertificate is cluster.NodeConfig.Certificate, for the same templates.
+func (f Fields) LabCertificate() string { return f.certificate }
+
+// IsOnOtherHost is cluster.NodeConfig.Remote.
+func (f Fields) IsOnOtherHost() bool { return f.isRemote }
+
+// WithLab sets SharesHost, LabCertificate and IsOnOtherHost.
+func (v Variables) WithLab(n cluster.NodeConfig) Variables {
+	v.sharesHost = n.SharesHost
+	v.certificate = n.Certificate
+	v.isRemote = n.Remote
 	return v
 }
 
