@@ -56,8 +56,11 @@ func (h *host) ship(ctx context.Context, folder string, names ...string) (string
 func (h *host) copyPart(ctx context.Context, folder, part, copyName string) error {
 	files, err := h.listFiles(folder, part)
 	upload := h.Upload(ctx)
+	if err == nil {
+		err = upload.Add(filetree.Piece{Name: copyName, Mode: fs.ModeDir | 0o750, Group: folderGroup})
+	}
 	for _, file := range files {
-		if _, isTried := h.shipped[filepath.Join(folder, file)]; err == nil && !isTried {
+		if _, isTried := h.shipped[filepath.Join(folder, file)]; err == nil && !isTried && file != "." {
 			err = addFile(upload, filepath.Join(folder, file), filepath.Join(copyName, file))
 		}
 	}
@@ -106,7 +109,8 @@ func statReadable(path, _ string) (fs.FileInfo, error) {
 	return info, nil
 }
 
-// addFile follows links. The copy belongs to root, and the node may run as another user, so all may read it.
+// addFile follows links. The copy belongs to root, and the node may run as another user, so all may read it who can enter the
+// copy of the folder.
 func addFile(upload *filetree.Packer, path, name string) error {
 	file, err := os.Open(path)
 	if err != nil {

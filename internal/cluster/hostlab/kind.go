@@ -36,6 +36,8 @@ type Options struct {
 	Secrets secret.Sources `json:"-"`
 	// Port returns a port on which a node listens. It may be nil.
 	Port func(node int) int `json:"-"`
+	// OpenPorts is system.Kind.OpenPorts.
+	OpenPorts func(node int) []int `json:"-"`
 }
 
 // target is an entry of Options.Hosts.

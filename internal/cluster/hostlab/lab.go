@@ -59,6 +59,9 @@ type place struct {
 // firstGroup is in a range that neither Debian nor systemd assigns.
 const firstGroup = 0xed01
 
+// folderGroup may read the copies of folders. Only the commands of nodes are in it.
+const folderGroup = firstGroup - 1
+
 func open(ctx context.Context, o Options, targets []target, nodes int) (*hostLab, error) {
 	l, err := connect(ctx, o, targets, nodes)
 	if err != nil {
@@ -136,11 +139,16 @@ func (l *hostLab) prepare(ctx context.Context) error {
 	})
 	if err == nil {
 		err = joined.First(l.places, func(node int, p *place) error {
-			return cmp.Or(l.findRoutes(ctx, node, p), l.checkPortIsFree(ctx, node, p))
+			return cmp.Or(l.findRoutes(ctx, node, p), l.checkPortsAreFree(ctx, node, p))
 		})
 	}
+	var ofClients []netip.Addr
 	if err == nil {
-		err = l.assignGroups(ctx)
+		ofClients, err = l.findClientSources(ctx)
+	}
+	if err == nil {
+		l.assignGroups(ofClients)
+		err = l.restrictOpenPorts(ctx, ofClients)
 	}
 	for _, program := range l.options.Programs {
 		if err == nil {
@@ -176,22 +184,24 @@ func (l *hostLab) findRoutes(ctx context.Context, node int, p *place) error {
 	return nil
 }
 
-// checkPortIsFree keeps the workload away from a service that the host runs already.
-func (l *hostLab) checkPortIsFree(ctx context.Context, node int, p *place) error {
-	if l.options.Port == nil {
-		return nil
+// checkPortsAreFree keeps the workload and the rules away from a service that the host runs already.
+func (l *hostLab) checkPortsAreFree(ctx context.Context, node int, p *place) error {
+	ports := slices.Clone(l.options.openPorts(node))
+	if l.options.Port != nil {
+		ports = append(ports, l.options.Port(node))
 	}
 	listeners, err := p.Listeners(ctx)
 	for _, other := range listeners {
-		if a := other.Address.Addr(); !other.UDP && int(other.Address.Port()) == l.options.Port(node) && (a.IsUnspecified() || a == p.address) {
-			return fmt.Errorf("host %s: another program listens on port %d, which node %d needs: stop it, or use another host", p.Name, l.options.Port(node), node)
+		port := int(other.Address.Port())
+		if a := other.Address.Addr(); !other.UDP && slices.Contains(ports, port) && (a.IsUnspecified() || a == p.address) {
+			return fmt.Errorf("host %s: another program listens on port %d, which node %d needs: stop it, or use another host", p.Name, port, node)
 		}
 	}
 	return err
 }
 
-// assignGroups finds the nodes that their host alone does not identify.
-func (l *hostLab) assignGroups(ctx context.Context) error {
+// findClientSources returns, by node, the address from which this machine connects to it.
+func (l *hostLab) findClientSources(ctx context.Context) ([]netip.Addr, error) {
 	dial := l.options.Agents.SSH.Dial
 	if dial == nil {
 		dial = new(net.Dialer).DialContext
@@ -200,17 +210,21 @@ func (l *hostLab) assignGroups(ctx context.Context) error {
 	for _, p := range l.places {
 		source, err := agent.SourceTo(ctx, dial, p.address)
 		if err != nil {
-			return fmt.Errorf("host %s: clients connect to nodes directly, not through SSH, but this machine has %w", p.Name, err)
+			return nil, fmt.Errorf("host %s: clients connect to nodes directly, not through SSH, but this machine has %w", p.Name, err)
 		}
 		ofClients = append(ofClients, source)
 	}
+	return ofClients, nil
+}
+
+// assignGroups finds the nodes that their host alone does not identify.
+func (l *hostLab) assignGroups(ofClients []netip.Addr) {
 	for i, p := range l.places {
 		hasClients := slices.ContainsFunc(ofClients, func(a netip.Addr) bool { return a == p.address || slices.Contains(p.Addresses, a) })
 		if hasClients || slices.ContainsFunc(l.places, func(q *place) bool { return q != p && q.host == p.host }) {
 			p.group = firstGroup + uint32(i)
 		}
 	}
-	return nil
 }
 
 func (l *hostLab) Address(node int) string { return l.places[node].address.String() }

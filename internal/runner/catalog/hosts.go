@@ -18,7 +18,7 @@ func WithHosts(r runner.Registry, c runner.Campaign) (runner.Registry, error) {
 		return r, inField("hosts", fmt.Errorf("%s is an existing service, and its description names its hosts", c.System))
 	}
 	service, _ := r.System(c.System) // the plan reports an unknown one
-	o := hostlab.Options{Hosts: c.Hosts, Agents: c.Agents, Folders: []string{c.Folder}, Port: service.Port, Secrets: c.SecretSources}
+	o := hostlab.Options{Hosts: c.Hosts, Agents: c.Agents, Folders: []string{c.Folder}, Port: service.Port, OpenPorts: service.OpenPorts, Secrets: c.SecretSources}
 	if service.Program != "" && c.Binary != "" {
 		o.Programs = append(o.Programs, c.Binary)
 	}

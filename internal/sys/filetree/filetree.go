@@ -21,6 +21,7 @@ type Piece struct {
 	Name   string // within the root
 	Mode   fs.FileMode
 	Time   time.Time // modification time of a file; if zero, the file gets the time of unpacking
+	Group  int       // above 0: the group of a folder
 	Link   string
 	Offset int64
 	Data   []byte
@@ -136,7 +137,11 @@ func (p Piece) apply(root *os.Root) error {
 	}
 	switch {
 	case p.Mode.IsDir():
-		return errors.Join(root.MkdirAll(p.Name, 0o700), root.Chmod(p.Name, p.Mode.Perm()|0o700))
+		err := root.MkdirAll(p.Name, 0o700)
+		if err == nil && p.Group > 0 {
+			err = root.Chown(p.Name, -1, p.Group)
+		}
+		return errors.Join(err, root.Chmod(p.Name, p.Mode.Perm()|0o700))
 	case p.Mode&fs.ModeSymlink != 0:
 		return errors.Join(root.RemoveAll(p.Name), root.Symlink(p.Link, p.Name))
 	}

@@ -35,6 +35,8 @@ type Rule struct {
 	Rate          int64         // above 0: the IPv4 packets of each sender are delayed to this many bits per second instead
 	Tag           bool          // packets pass, and their connections are tagged with the group; it needs no ports
 	Redirect      uint16        // above 0: outgoing TCP connections of a group go to this port of the host instead; it needs no ports
+	// Admitted limits the rule to new TCP connections from other hosts than these. Its flows need no sender.
+	Admitted []netip.Addr
 }
 
 // Control is the SSH connection of the agent, which no rule may touch. It is zero if there is none.
@@ -77,7 +79,7 @@ func (r Rule) Check(control Control) error {
 	}
 	for _, f := range r.Flows {
 		switch port := control.Server.Port(); {
-		case !f.From.IsValid() || !f.To.IsValid() || f.From.IsUnspecified() && !f.Outgoing || f.To.IsUnspecified() && f.Outgoing:
+		case !f.From.IsValid() || !f.To.IsValid() || f.From.IsUnspecified() && !f.Outgoing && r.Admitted == nil || f.To.IsUnspecified() && f.Outgoing:
 			return errors.New("a rule needs the addresses of both ends")
 		case f.From.Is4() != r.Flows[0].From.Is4() || f.To.Is4() != f.From.Is4():
 			return fmt.Errorf("a rule cannot mix IPv4 and IPv6, as from %v to %v", f.From, f.To)
@@ -106,6 +108,9 @@ func (r Rule) Lines(outgoing bool, control Control, queue uint16) []string {
 			}
 		}
 	}
+	if len(lines) > 0 && r.Admitted != nil {
+		lines = append(r.exceptions(), lines...)
+	}
 	if len(lines) == 0 || !control.Client.IsValid() || control.Client.Addr().Is4() != r.Flows[0].From.Is4() {
 		return lines
 	}
@@ -117,8 +122,16 @@ func (r Rule) Lines(outgoing bool, control Control, queue uint16) []string {
 		from.Addr().WithZone(""), to.Addr().WithZone(""), from.Port(), to.Port()))
 }
 
+func (r Rule) exceptions() []string {
+	lines := []string{"-p tcp ! --syn -j RETURN", "-i lo -j RETURN"}
+	for _, address := range r.Admitted {
+		lines = append(lines, fmt.Sprintf("-s %v -j RETURN", address.WithZone("")))
+	}
+	return lines
+}
+
 func (r Rule) protocols() []string {
-	if r.Redirect > 0 {
+	if r.Redirect > 0 || r.Admitted != nil {
 		return []string{"tcp"}
 	}
 	return []string{"tcp", "udp"}

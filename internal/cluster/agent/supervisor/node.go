@@ -51,10 +51,13 @@ type run struct {
 	ready     <-chan struct{}
 }
 
-// New creates the folder of a node.
+// New creates the folder of a node, which only its user can enter.
 func New(o Options) (*Node, error) {
+	if err := errors.Join(os.MkdirAll(o.Dir, 0o755), os.Chmod(o.Dir, 0o700)); err != nil {
+		return nil, err
+	}
 	// Only the parent of a daemon learns how it ends.
-	if err := errors.Join(os.MkdirAll(o.Dir, 0o755), unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)); err != nil {
+	if err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); err != nil {
 		return nil, err
 	}
 	n := &Node{options: o, owns: o.Mark.Owner()}
