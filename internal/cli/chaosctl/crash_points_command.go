@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -17,6 +16,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"chaosctl/internal/input/secret"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/catalog"
 	"chaosctl/internal/runner/cycle"
@@ -143,14 +143,6 @@ func applySweepFlag(c *cli.Context, name string, t *crashcommand.Task) (err erro
 			return errors.New("the stored run has judged files: start a new one for a database")
 		}
 		t.System = storedSystem(c.String(name))
-	case flagSet:
-		if t.System == "" {
-			return errors.New("it needs --system")
-		}
-		all := map[string]string{}
-		maps.Copy(all, t.Set)
-		maps.Copy(all, systemSettings(c))
-		t.Set = all
 	case flagTimeout:
 		t.Timeout, err = aboveZero(c.Duration(name))
 	case flagFor:
@@ -173,7 +165,7 @@ func applySweepFlag(c *cli.Context, name string, t *crashcommand.Task) (err erro
 		if id := c.String(name); !filepath.IsLocal(id) || strings.Contains(id, "/") {
 			return fmt.Errorf("%q must be the name of a folder", id)
 		}
-	case flagOut, flagOutput, flagQuiet, "q", flagVerbose, flagCycle:
+	case flagOut, flagOutput, flagQuiet, "q", flagVerbose, flagCycle, flagSet:
 	default:
 		return errors.New("it applies to a service, and not to a command")
 	}
@@ -200,6 +192,14 @@ func aboveZero[T int | time.Duration](value T) (T, error) {
 
 // sweepCommand runs a task with the flags. Earlier is nil unless it is a replay.
 func (env commandSweeper) sweepCommand(c *cli.Context, task crashcommand.Task, earlier *crashcommand.Report) error {
+	set, err := task.Reveal(systemSettings(c))
+	if err != nil {
+		return usageError("%v", err)
+	}
+	if len(set) > 0 && task.System == "" {
+		return usageError("--%s: it needs --%s", flagSet, flagSystem)
+	}
+	task.Set = secret.Values(set).With(task.Set)
 	for _, name := range c.LocalFlagNames() {
 		if err := applySweepFlag(c, name, &task); err != nil {
 			return usageError("--%s: %v", name, err)
@@ -210,15 +210,15 @@ func (env commandSweeper) sweepCommand(c *cli.Context, task crashcommand.Task, e
 		return &failure{ExitRefused, codeOutput, err}
 	}
 	var plan *up.Plan
+	var system runner.Campaign
 	if task.System != "" {
-		var err error
 		if plan, err = env.planDatabase(c, task); err != nil {
 			os.RemoveAll(task.Dir)
 			return err
 		}
-		task.Set = plan.Campaign.Set
-		task.Secrets = plan.Campaign.Secrets
+		system = plan.Campaign
 	}
+	task.Withhold(system)
 	env.announceSweep(task)
 	var report *crashcommand.Report
 	signal, err := env.withSignals(c.Context, func(ctx context.Context) (err error) {
@@ -255,7 +255,7 @@ func (env commandSweeper) sweepCommand(c *cli.Context, task crashcommand.Task, e
 }
 
 func (env commandSweeper) announceSweep(task crashcommand.Task) {
-	fmt.Fprintf(env.Stderr, "Testing %s in %s\n", oneLine(task.CommandLine()), oneLine(task.Source))
+	fmt.Fprintf(env.Stderr, "Testing %s in %s\n", oneLine(task.Public.CommandLine()), oneLine(task.Source))
 	if task.System == "" {
 		fmt.Fprintln(env.Stderr, "The command runs many times, and its connections to servers are refused.")
 	} else {

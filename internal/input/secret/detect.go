@@ -18,6 +18,29 @@ type Settings struct {
 	Descriptions []string // of the service and of faults, in YAML
 	Compose      string   // the resolved services, in JSON
 	Set          map[string]string
+	Command      []string // its words
+	Env          []string // of the command; it is never stored, but the command may have its values
+}
+
+// wordSeparator joins the words of a command into one text. No word can contain it.
+const wordSeparator = "\x00"
+
+// texts returns the descriptions, the command, and last the Compose services.
+func (s Settings) texts() []string {
+	return append(slices.Clone(s.Descriptions), strings.Join(s.Command, wordSeparator), s.Compose)
+}
+
+// withTexts is the inverse of texts.
+func (s Settings) withTexts(texts []string) Settings {
+	count := len(s.Descriptions)
+	if count > 0 {
+		s.Descriptions = texts[:count]
+	}
+	if len(s.Command) > 0 {
+		s.Command = strings.Split(texts[count], wordSeparator)
+	}
+	s.Compose = texts[count+1]
+	return s
 }
 
 // Credentials are the values in some settings that look like credentials, although they are not declared as secrets.
@@ -49,7 +72,14 @@ func Detect(s Settings) Credentials {
 	for i, text := range s.Descriptions {
 		d.addDescription(place{text: i}, text)
 	}
-	d.addServices(place{text: len(s.Descriptions)}, s.Compose, s.Set)
+	for _, entry := range s.Env { // first, so that a value gets the name of its variable
+		d.addAssignment(place{text: inEnv}, entry)
+	}
+	d.found = slices.DeleteFunc(d.found, func(f finding) bool { return f.text == inEnv && !isDistinctive(f.value) })
+	for _, text := range append([]string{strings.Join(s.Command, " ")}, s.Command...) { // a flag and its value may be two words
+		d.addText(place{text: len(s.Descriptions), key: "command"}, text)
+	}
+	d.addServices(place{text: len(s.Descriptions) + 1}, s.Compose, s.Set)
 	for _, name := range slices.Sorted(maps.Keys(s.Set)) {
 		at := place{text: inSet, key: name}
 		d.addText(at, s.Set[name])
@@ -85,12 +115,15 @@ type finding struct {
 
 // place is a position within one string of the settings, such as the value of a key in a description.
 type place struct {
-	text   int    // the index among the descriptions and then the Compose services, or inSet
+	text   int    // an index of Settings.texts, or else inSet or inEnv
 	key    string // whose value the string is
 	before string // the text up to the position, with the key
 }
 
-const inSet = -1
+const (
+	inSet = -1
+	inEnv = -2
+)
 
 func (p place) after(text string) place {
 	p.before += text
@@ -136,7 +169,7 @@ func searchedValues(found []finding, public Settings) (all []string) {
 			}
 		}
 	}
-	texts := slices.Concat(public.Descriptions, []string{public.Compose}, slices.Collect(maps.Keys(public.Set)), slices.Collect(maps.Values(public.Set)))
+	texts := slices.Concat(public.texts(), slices.Collect(maps.Keys(public.Set)), slices.Collect(maps.Values(public.Set)))
 	words := strings.ToLower(placeholder.ReplaceAllString(strings.Join(texts, "\n"), ""))
 	hasOtherSense := func(value string) bool {
 		return !isDistinctive(value) && strings.Contains(words, strings.ToLower(value))

@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"chaosctl/internal/sys/each"
 )
 
 // Placeholder returns the text that stands for a secret in stored settings. It is a plain word in YAML, JSON, a URL and a shell.
@@ -28,10 +30,9 @@ func (v Values) Reveal(public Settings) Settings {
 		inJSON = append(inJSON, Placeholder(name), escapeJSON(value))
 	}
 	reveal := strings.NewReplacer(plain...).Replace
-	s := Settings{Compose: strings.NewReplacer(inJSON...).Replace(public.Compose), Set: maps.Clone(public.Set)}
-	for _, text := range public.Descriptions {
-		s.Descriptions = append(s.Descriptions, reveal(text))
-	}
+	s := public.withTexts(each.Map(public.texts(), reveal))
+	s.Compose = strings.NewReplacer(inJSON...).Replace(public.Compose)
+	s.Set = maps.Clone(public.Set)
 	for name, value := range s.Set {
 		s.Set[name] = reveal(value)
 	}
@@ -49,7 +50,7 @@ func escapeJSON(text string) string {
 // file has been edited elsewhere. A distinctive value is replaced wherever it occurs, and an ordinary word only after the text that shows
 // it to be a credential. So "url: postgres://app:postgres@db" becomes "url: postgres://app:chaosctl-secret-url_password-value@db".
 type withholder struct {
-	texts  []string // the descriptions, and then the Compose services
+	texts  []string // of the settings
 	spans  [][]span // of each text
 	values Values
 	set    map[string]string
@@ -62,7 +63,7 @@ type span struct {
 }
 
 func withhold(s Settings, found []finding) (Settings, Values) {
-	w := withholder{texts: append(slices.Clone(s.Descriptions), s.Compose), values: Values{}, set: maps.Clone(s.Set)}
+	w := withholder{texts: s.texts(), values: Values{}, set: maps.Clone(s.Set)}
 	w.spans = make([][]span, len(w.texts))
 	for _, name := range slices.Sorted(maps.Keys(s.Set)) {
 		value := s.Set[name]
@@ -75,17 +76,19 @@ func withhold(s Settings, found []finding) (Settings, Values) {
 		}
 	}
 	for _, f := range found {
-		if f.text != inSet {
+		if f.text >= 0 {
 			w.addFinding(f)
 		} else if slices.ContainsFunc(w.texts, func(text string) bool { return isDistinctive(f.value) && strings.Contains(text, f.value) }) {
-			w.markEverywhere(w.nameOf(f, f.value), f.value) // a part of the var, such as the password of a URL
+			w.markEverywhere(w.nameOf(f, f.value), f.value) // such as the password in the URL of a var
 		}
 	}
 	for i := range w.texts {
 		w.texts[i] = w.replace(i)
 	}
-	last := len(w.texts) - 1
-	return Settings{Descriptions: w.texts[:last], Compose: w.texts[last], Set: w.set}, w.values
+	public := s.withTexts(w.texts)
+	public.Set = w.set
+	public.Env = nil
+	return public, w.values
 }
 
 // spelling returns a value as a text has it.
@@ -122,7 +125,7 @@ var (
 	// lead matches the last word of a text, and the punctuation after it.
 	lead = regexp.MustCompile(`(\w*)\W*$`)
 	// layout matches what YAML and JSON put between the parts of a setting.
-	layout = regexp.MustCompile(`[\s"'\\,>|-]+`)
+	layout = regexp.MustCompile(`[\s\x00"'\\,>|-]+`)
 )
 
 // nameOf names a value after its key, such as DB_PASSWORD, command_token or url_password. Further ones of that name get numbers.
@@ -207,6 +210,6 @@ func (w *withholder) replace(text int) string {
 
 // Used returns the names of the values whose placeholders some settings have, sorted.
 func (v Values) Used(public Settings) []string {
-	text := strings.Join(slices.Concat(public.Descriptions, []string{public.Compose}, slices.Collect(maps.Values(public.Set))), "\n")
+	text := strings.Join(slices.Concat(public.texts(), slices.Collect(maps.Values(public.Set))), "\n")
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(v)), func(name string) bool { return !strings.Contains(text, Placeholder(name)) })
 }

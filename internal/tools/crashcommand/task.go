@@ -77,6 +77,8 @@ type Settings struct {
 	Seed           cycle.Seed             `json:"seed"`
 	Timeout        time.Duration          `json:"timeout_ns,omitempty"`
 	For            time.Duration          `json:"for_ns,omitempty"`
+	// Credentials name the placeholders in Command, Check and Set.
+	Credentials secret.Sources `json:"credentials,omitempty"`
 }
 
 // AllFaults returns those that suit the kind of sweep, in the order of a result. For files, the mildest comes first.
@@ -96,7 +98,9 @@ func (s Settings) CommandLine() string {
 type Task struct {
 	Settings
 	Cluster  *up.Saved     // of System
+	Public   Settings      // without credentials
 	Secrets  secret.Values // of System
+	Searched []string      // the credentials that the command may print
 	Env      []string
 	Input    []byte
 	Dir      string // of the results
@@ -199,7 +203,7 @@ func serve(ctx context.Context, encoded []byte, parent *child.Parent) error {
 	if err := gob.NewDecoder(bytes.NewReader(encoded)).Decode(&t); err != nil {
 		return err
 	}
-	report := &Report{Report: crashplan.NewReport[Point](t.Dir), Settings: t.Settings, StartedAt: time.Now().UTC(), Place: InOverlay}
+	report := &Report{Report: crashplan.NewReport[Point](t.Dir), Settings: t.Public, StartedAt: time.Now().UTC(), Place: InOverlay}
 	space, err := newWorkspace(t)
 	if errors.Is(err, errNoOverlay) {
 		return parent.EmitStep(event.StepFinished, update{NoOverlay: err.Error()})

@@ -71,7 +71,7 @@ func newWorkspace(t Task) (w *workspace, err error) {
 		}
 	}
 	script := stopAtFailedLine(t.Check)
-	w = &workspace{scope: scope{project: t.Source, allowed: t.Allowed}, redactor: t.Secrets.Redactor()}
+	w = &workspace{scope: scope{project: t.Source, allowed: t.Allowed}, redactor: t.redactor()}
 	if home := variable(t.Env, "HOME"); filepath.IsAbs(home) && Resolve(home) != "/" {
 		w.home = Resolve(home)
 	}
