@@ -109,7 +109,7 @@ func checkOperations(t *testing.T, state map[string]string) {
 			t.Errorf("%s still exists: %s", id, state[id])
 		}
 	}
-	if !strings.Contains(state["m-promoted"], `"links":[{"created_at"`) || len(state) != 9 {
+	if !strings.Contains(state["m-promoted"], `"links":[{"created_at"`) || len(state) != 10 { // one is the version that the import has archived
 		t.Errorf("links of m-promoted: %s; in all %v", state["m-promoted"], slices.Sorted(maps.Keys(state)))
 	}
 }
@@ -124,7 +124,7 @@ func TestOperationsReachEveryNode(t *testing.T) {
 	checkOperations(t, waitForSameState(t, nodes...))
 
 	purged := nodes[2].call(t, http.MethodDelete, "/api/v1/archive", "", nil, nil)
-	purged.want(t, "purge", 200, map[string]any{"purged": 2.0, "quorum_acks": 2.0})
+	purged.want(t, "purge", 200, map[string]any{"purged": 3.0, "quorum_acks": 2.0})
 	waitFor(t, convergenceTimeout, "the archives are empty", func() bool {
 		return !slices.ContainsFunc(nodes, func(n *node) bool { return n.get(t, "/api/v1/archive").decode(t)["count"] != 0.0 })
 	})
