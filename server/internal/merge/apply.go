@@ -52,10 +52,21 @@ func resolveID(s State, item Item) (Item, error) {
 	if err != nil || other.Memory == nil || other.ID != item.ID {
 		return item, err
 	}
-	if c := cmp.Compare(item.details().Changed[Identity], other.details().Changed[Identity]); c < 0 || c == 0 && Compare(item.Key, other.Key) > 0 {
+	switch c := cmp.Compare(item.details().Changed[Identity], other.details().Changed[Identity]); {
+	case other.withdrawsRename(item):
+		return withNewID(item), nil
+	case item.withdrawsRename(other):
+		return item, s.Put(withNewID(other))
+	case c < 0 || c == 0 && Compare(item.Key, other.Key) > 0:
 		return withoutID(item, other), nil
 	}
 	return item, s.Put(withoutID(other, item))
+}
+
+// withdrawsRename reports whether the rename that gave another memory the id of this one was refused. The withdrawal may reach the former
+// key first.
+func (i Item) withdrawsRename(other Item) bool {
+	return Withdrawal(i.details().Withdrawn).has(other.details().Changed[Identity])
 }
 
 // withoutID returns a memory after another one got its id. If it has not changed since, it was renamed to the other one. A memory

@@ -56,9 +56,7 @@ func createWeakly(old Item, m memory.Memory, past, at int64) Item {
 
 func createEarly(old Item, m memory.Memory, after int64) Item {
 	at := (after + 2) &^ 1 // even, like the times of a memory.Clock
-	for Withdrawal(old.details().Withdrawn).has(at) {
-		at += 2
-	}
+	at = Withdrawal(old.details().Withdrawn).firstValid(at)
 	return newLife(old, &m, Details{Replaces: old.lastValidTime()}, at)
 }
 

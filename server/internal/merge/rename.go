@@ -7,14 +7,13 @@ import (
 )
 
 // A memory that gets another title or namespace moves to another key. Other nodes may change it under its former key at the same time.
-// If writes need a majority, the renaming node learns of such a change and runs Rename.Finish again. Otherwise the nodes that have the
-// change call Follow.
+// The nodes that have such a change call Follow, so it does not depend on the renaming node, which may crash.
 
 // Quorum says how many nodes must have a write.
 type Quorum int
 
-// With a majority, all fields get the time of a rename, so that late writes to the new title lose. Otherwise they keep their times,
-// which Follow compares.
+// With a majority, no field is older than the start of a rename, so that late writes to the new title lose. Otherwise they keep their
+// times. Follow compares the times in both cases.
 const (
 	OneNode  Quorum = iota // both steps of a rename are one transaction
 	Minority               // at most half of the nodes
@@ -32,11 +31,42 @@ func QuorumOf(copies, nodes int) Quorum {
 	return Majority
 }
 
+// Fence returns the original after the first step of a rename. The fence is the time of the tier, which decides no merge.
+//
+// Once a majority has the fence, each update either is known to the second step, or meets the fence and runs again with a later time:
+// see IsFenced. So an acknowledged update that the second step lacks wins in Follow.
+func Fence(source, copied Item, at int64) Item {
+	details := source.details()
+	details.Changed[Tier] = copied.next(source.next(at))
+	return newState(source, source.Memory, details)
+}
+
+// IsFenced reports whether a client's change of a memory is older than the fence in a state.
+func IsFenced(before, after, state Item) bool {
+	if after.Memory == nil || state.Changed(Tier) <= max(after.Changed(Tier), state.Life) {
+		return false
+	}
+	for f := range Identity {
+		if after.Changed(f) != before.Changed(f) && after.Changed(f) < state.Changed(Tier) {
+			return true
+		}
+	}
+	return false
+}
+
+// isFenceOnly reports whether a change has set nothing but a fence.
+func isFenceOnly(before, after Item) bool {
+	details := after.details()
+	details.Changed[Tier] = before.details().Changed[Tier]
+	return Equal(before, after.withDetails(details))
+}
+
 // Rename is the second step of a rename. It deletes the original, and gives its id and its latest values to the copy
 // that CreateWeakly stored.
 type Rename struct {
 	ID, CopyID string
 	Quorum     Quorum
+	Began      int64 // the time of the first step, as given to Fence
 
 	source  Item            // as the last try that found the original deleted it
 	written [Identity]int64 // by Field: the latest time that a try gave it
@@ -64,6 +94,8 @@ func (r *Rename) Finish(s State, at int64) (deleted, moved Item, err error) {
 			at = copied.next(source.next(at))
 			deleted, copied = Delete(source, at), r.withLateChanges(copied, source.withContent())
 		}
+	case copied.ID == r.CopyID: // a client has deleted the original
+		copied = r.confirm(copied, source)
 	}
 	return deleted, SetID(copied, r.ID, at), err
 }
@@ -89,14 +121,20 @@ func (r *Rename) move(source, copied Item, at int64) (deleted, moved Item) {
 	raise(&m, source.Memory)
 	details.changeID(m.ID, r.ID)
 	m.ID, m.CreatedAt, details.Changed[Identity] = r.ID, source.Memory.CreatedAt, at
-	if moved = newState(copied, &m, details); r.Quorum == Majority {
-		moved = Confirm(moved, at)
-	}
+	moved = r.confirm(newState(copied, &m, details), source)
 	r.source = source
 	for f := range Identity {
 		r.written[f] = moved.Changed(f)
 	}
 	return Delete(source, at), moved
+}
+
+// confirm ends the weakness of a copy if writes need a majority. An earlier try may have been withdrawn with the same time.
+func (r *Rename) confirm(copied, source Item) Item {
+	if r.Quorum != Majority {
+		return copied
+	}
+	return Confirm(copied, WithdrawalOf(source, copied).firstValid(r.Began))
 }
 
 // isWeak reports whether the life is one of CreateWeakly.
@@ -111,10 +149,7 @@ func (r *Rename) inherit(copied Item, changed int64) int64 {
 	if r.Quorum != OneNode || details.Replaces > details.Ended {
 		changed = max(changed, copied.Life+2)
 	}
-	for Withdrawal(details.Withdrawn).has(changed) {
-		changed += 2
-	}
-	return changed
+	return Withdrawal(details.Withdrawn).firstValid(changed)
 }
 
 // isOriginal reports whether a state of the former key still belongs to the renamed memory. If a client stored that title again, or
@@ -123,18 +158,18 @@ func (r *Rename) isOriginal(i Item) bool {
 	if i.Memory != nil && (i.Life != r.source.Life || i.details().Aliases != nil) {
 		return false
 	}
-	return i.withContent().Memory != nil && (i.ID == r.ID || i.hadID(r.ID))
+	return i.withContent().Memory != nil && (i.ID == r.ID || i.HadID(r.ID))
 }
 
-// withLateChanges adds the changes of the original that the first try did not know. They get the earliest possible times, because
-// updates under the new title are later.
+// withLateChanges adds the changes of the original that the first try did not know, also those from before the fence. They get the earliest
+// possible times, because updates under the new title are later.
 func (r *Rename) withLateChanges(moved, source Item) Item {
 	if r.Quorum != Majority {
 		return Follow(moved, source)
 	}
 	m, details := *moved.Memory, moved.details()
 	for f := range Identity {
-		isRenamedAgain := moved.Changed(f) == details.Changed[Identity] && compareField(f, &m, r.source.Memory) == 0
+		isRenamedAgain := moved.Changed(f) == details.Changed[Tier] && compareField(f, &m, r.source.Memory) == 0
 		isUnchanged := moved.Changed(f) <= r.written[f] || isRenamedAgain
 		if isUnchanged && source.Changed(f) != r.source.Changed(f) && compareField(f, &m, source.Memory) != 0 {
 			setField(f, &m, source.Memory)
@@ -148,6 +183,7 @@ func (r *Rename) withLateChanges(moved, source Item) Item {
 
 // Follow returns a renamed memory with the later changes of a state that it had under a former key.
 func Follow(moved, former Item) Item {
+	former = former.withContent()
 	m, details := *former.Memory, moved.details()
 	m.ID, m.Title, m.Namespace, m.CreatedAt = moved.ID, moved.Name, moved.Namespace, moved.Memory.CreatedAt
 	m.Metadata = memory.WithAuthorOf(m.Metadata, moved.Memory.Metadata)
@@ -172,7 +208,8 @@ func (i Item) Continues(earlier Item) bool {
 
 // IsDuplicateOf reports whether the item is an earlier state of its key with a new id, and no other memory was merged into it.
 func (i Item) IsDuplicateOf(earlier Item) bool {
-	return i.Memory != nil && i.Life == earlier.Life && i.hadID(earlier.ID) && i.details().Aliases == nil
+	return i.Memory != nil && i.Life == earlier.Life && i.HadID(earlier.ID) && i.details().Aliases == nil
 }
 
-func (i Item) hadID(id string) bool { return slices.Contains(i.details().FormerIDs, id) }
+// HadID reports whether the memory has given up an id.
+func (i Item) HadID(id string) bool { return slices.Contains(i.details().FormerIDs, id) }

@@ -128,6 +128,14 @@ func WithdrawalOf(a, b Item) Withdrawal {
 
 func (w Withdrawal) has(at int64) bool { return slices.Contains(w, at) }
 
+// firstValid returns a time, or the next one that is not withdrawn.
+func (w Withdrawal) firstValid(at int64) int64 {
+	for w.has(at) {
+		at += 2 // the times of a memory.Clock are even
+	}
+	return at
+}
+
 // Affects reports whether an item shows one of the withdrawn changes, or was created after a withdrawn deletion.
 func (w Withdrawal) Affects(i Item) bool {
 	return len(w) > 0 && (slices.ContainsFunc(i.times(), w.has) || w.has(i.details().Replaces))
@@ -276,7 +284,7 @@ func MayDiffer(before, after, former Item) bool {
 	switch {
 	case before.Kind != "":
 		return before.Kind.IsMerged()
-	case Equal(before, after):
+	case isFenceOnly(before, after):
 		return true
 	case a == nil || b == nil || after.Memory == nil:
 		return false

@@ -50,10 +50,10 @@ func (w *write) changed(i merge.Item) bool {
 	return slices.ContainsFunc(w.edits, func(e *edit) bool { return e.after.Key == i.Key })
 }
 
-// lost reports whether a state does not show what a write made of the item.
+// lost reports whether a state does not show what a write made of the item, or has a later fence.
 func (w *write) lost(i merge.Item) bool {
 	return slices.ContainsFunc(w.edits, func(e *edit) bool {
-		return e.after.Key == i.Key && !merge.Keeps(e.before, e.after, i) && e.isLost(i)
+		return e.after.Key == i.Key && e.isCurrent() && (!merge.Keeps(e.before, e.after, i) && e.isLost(i) || merge.IsFenced(e.before, e.after, i))
 	})
 }
 

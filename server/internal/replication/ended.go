@@ -15,7 +15,9 @@ type end struct {
 }
 
 func (w *write) hasEnded(i merge.Item) bool {
-	return slices.ContainsFunc(w.edits, func(e *edit) bool { return e.after.Key == i.Key && merge.HasEnded(i, e.after) })
+	return slices.ContainsFunc(w.edits, func(e *edit) bool {
+		return e.after.Key == i.Key && e.isCurrent() && merge.HasEnded(i, e.after)
+	})
 }
 
 // knowsEnd reports whether one of the nodes that have answered must know of the end if it was acknowledged, and of all

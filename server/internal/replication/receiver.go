@@ -172,11 +172,7 @@ func (n *Node) mergeItem(tx Tx, item merge.Item) (former, stored merge.Item, err
 		}
 		return former, stored, tx.Quarantine(Quarantined{Item: item, Reason: reason.Error()})
 	}
-	apply := applyAndLog
-	if n.quorum() != merge.Majority {
-		apply = n.applyAndFollow
-	}
-	if stored, err = apply(tx, former, item); err != nil {
+	if stored, err = n.applyAndFollow(tx, former, item); err != nil {
 		return former, stored, err
 	}
 	return former, stored, tx.Release(stored)

@@ -38,7 +38,7 @@ func (n *Node) dependsOnRefused(e *edit) bool {
 func (n *Node) withdrawRefused() {
 	var items []merge.Item
 	var writes []*write
-	var updates []update
+	var updates []edit
 	for _, w := range n.writes {
 		if w.stage == refused {
 			w.stage = withdrawn

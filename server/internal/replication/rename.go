@@ -1,13 +1,17 @@
 package replication
 
-import "chaosctl/server/internal/merge"
+import (
+	"slices"
 
-// Without a majority, a rename and an update can both be acknowledged although no node has both. So a node that learns of a rename
-// moves the changes that it has under the former key to the new one.
+	"chaosctl/server/internal/merge"
+)
+
+// A node that learns of a rename moves the changes that it has under the former key to the new one. The renaming node cannot be relied on for
+// that: it may crash, and without a majority it may never learn of them.
 
 func (n *Node) quorum() merge.Quorum { return merge.QuorumOf(n.options.Writes, n.options.Peers+1) }
 
-// applyAndFollow is applyAndLog for writes without a majority.
+// applyAndFollow is applyAndLog for an item that may belong to a renamed memory.
 func (n *Node) applyAndFollow(tx Tx, current, item merge.Item) (stored merge.Item, err error) {
 	var rival merge.Item // has the id of the item under another key
 	if item.IsRenamed() && current.Origin != item.Origin {
@@ -18,7 +22,30 @@ func (n *Node) applyAndFollow(tx Tx, current, item merge.Item) (stored merge.Ite
 	if stored, err = applyAndLog(tx, current, item); err != nil {
 		return stored, err
 	}
-	var left []merge.Item // states whose memory may have another key now
+	withdrawn := merge.WithdrawalOf(item, item)
+	isUnaffected := stored.Continues(item) && !stored.IsRenamed() && rival.Memory == nil && withdrawn == nil
+	if item.Kind != "" || isUnaffected && (current.Memory == nil || stored.Continues(current)) {
+		return stored, nil
+	}
+	err = n.followLeft(tx, current, item, stored, rival)
+	for _, id := range slices.Compact([]string{item.ID, current.ID}) {
+		if err == nil && current.Life != 0 {
+			err = followRemains(tx, item.Key, id, withdrawn)
+		}
+	}
+	isKnown := current.Memory != nil && current.ID == stored.ID && stored.Continues(current)
+	if err == nil && stored.IsRenamed() && !isKnown {
+		err = followPending(tx, stored.ID)
+	}
+	if err != nil {
+		return stored, err
+	}
+	return tx.Get(item.Key)
+}
+
+// followLeft follows the states whose memory may have another key after an item was merged into the current state.
+func (n *Node) followLeft(tx Tx, current, item, stored, rival merge.Item) (err error) {
+	var left []merge.Item
 	if current.Memory != nil && !stored.Continues(current) {
 		left = append(left, current)
 	}
@@ -37,14 +64,7 @@ func (n *Node) applyAndFollow(tx Tx, current, item merge.Item) (stored merge.Ite
 	for i := 0; err == nil && i < len(left); i++ {
 		err = follow(tx, left[i])
 	}
-	isKnown := current.Memory != nil && current.ID == stored.ID && stored.Continues(current)
-	if err == nil && stored.IsRenamed() && !isKnown {
-		err = followPending(tx, stored.ID)
-	}
-	if err != nil {
-		return stored, err
-	}
-	return tx.Get(item.Key)
+	return err
 }
 
 // pendingKey is the key in the undo log of a memory that has left its key. Its new state may come later, but before the log is trimmed.
@@ -60,9 +80,9 @@ func follow(tx Tx, former merge.Item) error {
 		former.Key = pendingKey(former.ID)
 		return tx.AddUndo(UndoEntry{Item: former})
 	case moved.RenamedAfter(former):
-		_, err = applyAndLog(tx, moved, merge.Follow(moved, former))
+		return applyWithdrawal(tx, merge.WithdrawalOf(former, former).AddTo(merge.Follow(moved, former)))
 	}
-	return err
+	return nil
 }
 
 // followPending merges the states that left their keys before the renamed memory came.
@@ -90,30 +110,44 @@ func removeDuplicate(tx Tx, former merge.Item) error {
 	return err
 }
 
-// update is a change of a memory that may be withdrawn after it has followed a rename.
-type update struct {
-	key   merge.Key
-	id    string
-	times merge.Withdrawal
-}
-
+// noteUpdate remembers a change of a memory, because it may be withdrawn after it has followed a rename.
 func (n *Node) noteUpdate(e *edit) {
 	isRename := e.after.IsRenamed() && e.after.Changed(merge.Identity) != e.before.Changed(merge.Identity)
-	if n.quorum() == merge.Minority && e.before.Memory != nil && e.after.Memory != nil && !isRename {
-		e.write.updates = append(e.write.updates, update{e.after.Key, e.after.ID, e.times})
+	if n.quorum() != merge.OneNode && e.before.Memory != nil && e.after.Memory != nil && !isRename {
+		e.write.updates = append(e.write.updates, *e)
 	}
 }
 
 // withdrawFollowed withdraws updates from the memories that have another key by now.
-func withdrawFollowed(tx Tx, updates []update) error {
-	for _, u := range updates {
-		moved, err := merge.Find(tx, u.id)
-		if err == nil && moved.IsRenamed() && moved.Key != u.key {
-			err = applyWithdrawal(tx, u.times.AddTo(moved))
+func withdrawFollowed(tx Tx, updates []edit) error {
+	for _, e := range updates {
+		if err := follow(tx, merge.Withdrawal(e.times).AddTo(e.after)); err != nil {
+			return err
 		}
-		if err != nil {
+		if err := followRemains(tx, e.after.Key, e.after.ID, nil); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// followRemains brings a renamed memory in line with its former key. It withdraws the changes that were withdrawn there. Then it merges
+// the content of the tombstone, which has late changes and the values that withdrawn ones had replaced.
+func followRemains(tx Tx, key merge.Key, id string, withdrawn merge.Withdrawal) error {
+	former, err := tx.Get(key)
+	if err != nil || !former.IsDeleting() && withdrawn == nil {
+		return err
+	}
+	moved, err := merge.Find(tx, id)
+	if err != nil || !moved.IsRenamed() || moved.Key == key {
+		return err
+	}
+	if withdrawn.Affects(moved) {
+		err = applyWithdrawal(tx, withdrawn.AddTo(moved))
+	}
+	if err != nil || !former.IsDeleting() || former.ID != id && !former.HadID(id) {
+		return err
+	}
+	former.ID = id
+	return follow(tx, former)
 }

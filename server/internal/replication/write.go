@@ -26,7 +26,7 @@ type write struct {
 	ends       []end    // see there
 	isFinal    bool     // see Node.acknowledge
 	holds      int      // how many calls of Node.restoreEnds it waits for
-	updates    []update // of all tries, if they may follow a rename
+	updates    []edit   // of all tries, if they may follow a rename
 	answered   bool     // another node may have merged some of it, even if that does not count
 	// isIrrevocable is set if the write cannot be withdrawn. It has made a deletion final, or a failed commit has discarded its edits.
 	isIrrevocable bool
@@ -208,6 +208,10 @@ func (n *Node) edit(w *write, c Change) {
 	n.edits[c.Key] = append(edits, made)
 }
 
+// isCurrent reports whether the edit is one of the last try that changed anything. The others must not make the write run again, because
+// it may never return to their keys: a memory can get another key between two tries.
+func (e *edit) isCurrent() bool { return e.try == e.write.edits[len(e.write.edits)-1].try }
+
 // isLost reports whether a state does not show what the write made of the item, apart from what later writes of this node
 // changed.
 func (e *edit) isLost(state merge.Item) bool {
@@ -235,7 +239,7 @@ func (n *Node) changed(c Change, lost []*write) []*write {
 				other.overwriter = nil
 			}
 		}
-		if e.write.stage == waiting && !slices.Contains(lost, e.write) {
+		if e.write.stage == waiting && e.isCurrent() && !slices.Contains(lost, e.write) {
 			lost = append(lost, e.write)
 		}
 	}

@@ -41,7 +41,7 @@ func (s *Service) Update(ctx context.Context, idOrPrefix string, p memory.Patch,
 		return err
 	})
 	if err == nil && updated.ID == copyID {
-		status, err = s.finishMove(ctx, &updated, old.ID, status)
+		status, err = s.finishMove(ctx, &updated, old.ID, now, status)
 	}
 	if err != nil {
 		return WriteResult{}, fmt.Errorf("update %s: %w", idOrPrefix, err)
@@ -83,14 +83,14 @@ func (s *Service) needsCopies() bool { return s.replication != nil && s.replicat
 
 // finishMove deletes a memory and gives its id to the copy that enough nodes have now. Until then the memory must stay,
 // because another node may have given the new title to another memory.
-func (s *Service) finishMove(ctx context.Context, copied *memory.Memory, id string, status WriteStatus) (WriteStatus, error) {
-	copyID := copied.ID
+func (s *Service) finishMove(ctx context.Context, copied *memory.Memory, id string, began time.Time, status WriteStatus) (WriteStatus, error) {
+	copyID, copiedAt := copied.ID, copied.UpdatedAt
 	if !status.QuorumMet() {
 		copied.ID = id
 		return status, nil
 	}
 	nodes := len(s.replication.Status().Peers) + 1
-	rename := &merge.Rename{ID: id, CopyID: copyID, Quorum: merge.QuorumOf(s.replication.Needed(), nodes)}
+	rename := &merge.Rename{ID: id, CopyID: copyID, Quorum: merge.QuorumOf(s.replication.Needed(), nodes), Began: began.UnixNano()}
 	status, err := s.write(ctx, func(tx store.Tx) (err error) {
 		*copied, err = tx.Move(rename, s.clock.Now())
 		return err
@@ -98,7 +98,10 @@ func (s *Service) finishMove(ctx context.Context, copied *memory.Memory, id stri
 	if err == nil && status.isUndone() {
 		copied.ID = id
 		err = s.writeAsync(ctx, func(tx store.Tx) error {
-			_, err := tx.Delete(copyID, s.clock.Now())
+			current, err := tx.Get(copyID)
+			if err == nil && current.UpdatedAt == copiedAt { // otherwise it may have an acknowledged update of another client
+				_, err = tx.Delete(copyID, s.clock.Now())
+			}
 			return err
 		})
 	}

@@ -163,10 +163,14 @@ func (t transaction) Copy(idOrPrefix, copyID string, p memory.Patch, at time.Tim
 	if !reflect.ValueOf(p).IsZero() {
 		source = merge.Update(source, p, at.UnixNano())
 	}
+	copied := merge.CreateWeakly(target, m, at.UnixNano())
+	if t.needsCopies {
+		source = merge.Fence(source, copied, at.UnixNano())
+	}
 	if err := t.Put(source); err != nil {
 		return m, err
 	}
-	return t.put(merge.CreateWeakly(target, m, at.UnixNano()))
+	return t.put(copied)
 }
 
 func (t transaction) Move(r *merge.Rename, at time.Time) (memory.Memory, error) {

@@ -106,7 +106,7 @@ func (n *node) try(r *request) error {
 				r.writes = append(r.writes, r.tried...)
 				return tx.Put(merge.Update(item, memory.Patch{}, at))
 			}
-			if err := r.rename(tx, item, at); err != nil || n.cluster.Writes > 1 {
+			if err := r.rename(tx, item, at, n.cluster.Writes > 1); err != nil || n.cluster.Writes > 1 {
 				return err
 			}
 			return r.finishRename(tx, at)
@@ -171,7 +171,7 @@ func (n *node) createRefused(r *request) {
 }
 
 // rename stores a copy with the new title. When enough nodes have it, finishRename deletes the original.
-func (r *request) rename(tx replication.Tx, item merge.Item, at int64) error {
+func (r *request) rename(tx replication.Tx, item merge.Item, at int64, needsCopies bool) error {
 	title := (r.Argument + 1) % len(titles)
 	target, err := tx.Get(keyOf(title))
 	if err != nil {
@@ -181,15 +181,19 @@ func (r *request) rename(tx replication.Tx, item merge.Item, at int64) error {
 		return errInUse
 	}
 	r.source, r.id = item.Key, item.ID
-	r.move = merge.Rename{ID: item.ID, CopyID: "id-" + r.value}
+	r.move = merge.Rename{ID: item.ID, CopyID: "id-" + r.value, Began: at}
 	copied := *item.Memory
 	copied.ID, copied.Title = "id-"+r.value, target.Name
 	r.write(target.Key, copied.Content, copied.Tags[0])
 	item.Origin = merge.Origin{} // as store.Tx.Copy
+	weak := merge.CreateWeakly(target, copied, at)
+	if needsCopies {
+		item = merge.Fence(item, weak, at)
+	}
 	if err := tx.Put(item); err != nil {
 		return err
 	}
-	return tx.Put(merge.CreateWeakly(target, copied, at))
+	return tx.Put(weak)
 }
 
 func (r *request) finishRename(tx replication.Tx, at int64) error {

@@ -1,7 +1,9 @@
 package simulation
 
 import (
+	"cmp"
 	"math/rand/v2"
+	"slices"
 	"time"
 )
 
@@ -274,4 +276,28 @@ func generateRenames(seed uint64) (Config, []Step) {
 		g.add(g.IntN(c.Nodes), Crash, g.IntN(30))
 	}
 	return c, g.steps
+}
+
+// generateRenameCrash returns a history in which node 0 crashes while it renames a memory. Node 1 updates the memory meanwhile, and
+// reaches node 0 only through slow nodes.
+func generateRenameCrash(seed uint64) (Config, []Step) {
+	c, _ := Generate(seed)
+	g := generator{Rand: rand.New(rand.NewPCG(seed, 3)), config: c, at: connectTime}
+	g.add(g.IntN(c.Nodes), Create, 0)
+	const start = 20 * time.Millisecond
+	g.at = start
+	g.add(0, Deafen, 1)
+	g.add(1, Deafen, 0)
+	g.add(g.IntN(2), Clock, [...]int{0, 0, -5, 5}[g.IntN(4)])
+	delay := 1 + g.IntN(4)
+	for node := 2; node < c.Nodes; node++ {
+		g.add(node, Slow, delay)
+	}
+	within := func(delays int) time.Duration { return time.Duration(g.IntN(100*delay*delays)) * 10 * time.Microsecond }
+	steps := []Step{{At: start + within(1), Verb: Rename}, {At: start + within(5), Verb: Crash, Argument: g.IntN(30)}}
+	for range 1 + g.IntN(3) {
+		steps = append(steps, Step{At: start + within(3), Node: 1 + g.IntN(c.Nodes-1), Verb: [...]Verb{Content, Tags}[g.IntN(2)]})
+	}
+	slices.SortStableFunc(steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
+	return c, append(g.steps, steps...)
 }

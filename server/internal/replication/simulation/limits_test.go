@@ -38,14 +38,6 @@ func TestKnownLimits(t *testing.T) {
 			@221.68ms 0 create a
 			@301.68ms 1 delete a
 			@305.67ms 0 tags a`},
-		"crash_in_rename": {1, "a rename lost it", `
-			@5ms 0 create a
-			@20ms 0 deafen 1
-			@20ms 1 deafen 0
-			@20ms 2 slow 3
-			@22ms 0 rename a
-			@23ms 1 content a
-			@27.5ms 0 crash 10`},
 		"reused_title": {5, "a rename lost it", `
 			0 create a
 			0 sleep 20
@@ -59,19 +51,6 @@ func TestKnownLimits(t *testing.T) {
 			0 rename b
 			0 rename c
 			0 rename d`},
-		"refused_update": {5, "no order of the requests explains", `
-			@5ms 0 create a
-			@20ms 3 deafen 0
-			@20ms 3 deafen 1
-			@20ms 3 deafen 2
-			@20ms 3 deafen 4
-			@20ms 0 deafen 2
-			@20ms 0 deafen 3
-			@20ms 0 deafen 4
-			@20ms 1 deafen 3
-			@21ms 3 content a
-			@23ms 0 rename a
-			@24.9ms 0 crash 10`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

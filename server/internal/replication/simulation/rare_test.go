@@ -155,6 +155,62 @@ func TestRareHistories(t *testing.T) {
 			@122.35ms 0 create b
 			@122.35ms 2 connect
 			@122.37ms 2 create b`},
+		"crash before the rename learns of an update": {1, `
+			@5ms 0 create a
+			@20ms 0 deafen 1
+			@20ms 1 deafen 0
+			@20ms 2 slow 3
+			@22ms 0 rename a
+			@23ms 1 content a
+			@27.5ms 0 crash 10`},
+		"refused update that has moved with a rename": {5, `
+			@5ms 0 create a
+			@20ms 3 deafen 0
+			@20ms 3 deafen 1
+			@20ms 3 deafen 2
+			@20ms 3 deafen 4
+			@20ms 0 deafen 2
+			@20ms 0 deafen 3
+			@20ms 0 deafen 4
+			@20ms 1 deafen 3
+			@21ms 3 content a
+			@23ms 0 rename a
+			@24.9ms 0 crash 10`},
+		"refused rename whose withdrawal reaches the former title first": {75225, `
+			@5ms 1 content d
+			@5.46ms 0 create b
+			@6.21ms 2 slow 6
+			@56.21ms 1 content b
+			@58.32ms 1 create a
+			@58.32ms 2 rename b
+			@62.97ms 0 wipe 16
+			@66.94ms 2 tags c
+			@67.52ms 2 deafen 1`},
+		"late create of the new title while the original is deleted": {35705, `
+			@115.87ms 0 create a
+			@126.46ms 1 isolate
+			@126.77ms 1 create b
+			@127.74ms 1 crash 22
+			@262.1ms 2 rename a
+			@262.24ms 2 delete a`},
+		"refused update of a node that learns of the rename later": {73755, `
+			@5ms 2 create a
+			@15ms 0 deafen 2
+			@16.68ms 0 deafen 1
+			@16.68ms 1 tags a
+			@16.68ms 2 rename a
+			@17.83ms 0 tags a
+			@18.28ms 0 content a`},
+		"updates that run again under the new title": {26158, `
+			@5ms 1 create a
+			@20ms 0 deafen 1
+			@20ms 1 deafen 0
+			@20ms 2 slow 4
+			@20.81ms 0 rename a
+			@25.25ms 1 content a
+			@26.81ms 1 content a
+			@29.27ms 0 crash 28
+			@29.8ms 1 tags a`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -11,7 +11,7 @@ import (
 )
 
 // checkUpdates checks that no rename loses an acknowledged update. The registers cannot show that: to them, a rename deletes one
-// title and stores any value under another one.
+// title and stores any value under another one. With a majority, the client must also find the update by the id of the memory.
 func (c *cluster) checkUpdates() error {
 	final := c.final()
 	for _, u := range c.requests {
@@ -19,7 +19,10 @@ func (c *cluster) checkUpdates() error {
 			continue
 		}
 		names := c.titlesOf(u)
-		isShown := func(title string) bool { return final[title] == u.value || final[title+" tags"] == u.value }
+		isShown := func(title string) bool {
+			hasValue := final[title] == u.value || final[title+" tags"] == u.value
+			return hasValue && (!c.hasMajority() || c.leadsTo(u.id, title) || c.leadsTo(u.made[len(u.made)-1].ID, title))
+		}
 		if len(names) > 1 && !slices.ContainsFunc(names, isShown) && !c.mayBeReplaced(u, names) {
 			return fmt.Errorf("%v %s was acknowledged, and a rename lost it:\n%s", u.Step, u.value, c.dump())
 		}
@@ -27,15 +30,24 @@ func (c *cluster) checkUpdates() error {
 	return nil
 }
 
-// hasFollowed reports whether a request may have given a register a value under a former title of the memory. With a majority, only
-// the rename itself moves values.
+// leadsTo reports whether a client finds the memory with a title by an id in the end.
+func (c *cluster) leadsTo(id, title string) bool {
+	final := &c.nodes[0].disk.image
+	return merge.HasIDs(final.items[final.find(merge.Key{Namespace: "n", Name: title})].Item, merge.Item{ID: id})
+}
+
+// hasFollowed reports whether a request may have given a register a value under a former title of the memory.
 func (c *cluster) hasFollowed(r *request, register, value string) bool {
 	title, field, _ := strings.Cut(register, " ")
 	isWritten := func(w write) bool {
 		name, wrote, _ := strings.Cut(w.register, " ")
 		return w.value == value && wrote == field && name != title
 	}
-	return !c.hasMajority() && value != "" && r.mayTakeEffect() &&
+	isLater := func(other *request) bool { // a rename only passes values on
+		return other.outcome == acknowledged && other.Verb != Rename && other.Verb != finishRename && c.precedes(r, other) &&
+			slices.ContainsFunc(other.writes, func(w write) bool { return w.register == register })
+	}
+	return value != "" && r.mayTakeEffect() && !slices.ContainsFunc(c.requests, isLater) &&
 		slices.ContainsFunc(slices.Concat(r.tried, r.writes), isWritten) && slices.Contains(c.titlesOf(r), title)
 }
 
@@ -186,6 +198,20 @@ func TestCrashDuringRename(t *testing.T) {
 	for i := range uint64(200) {
 		history := fmt.Sprintf("@5ms 0 create a\n@20ms 0 deafen 1\n@21ms 1 content a\n@22ms 0 rename a\n@%dus 0 crash 10", 22_000+10*i)
 		runRenames(t, Config{Seed: i, Nodes: 3, Writes: 2}, history)
+	}
+}
+
+// TestUpdateBetweenStepsOfRename has a majority acknowledge an update that the renaming node never learns of. The update is older than
+// the rename, falls between its steps, or is later than both.
+func TestUpdateBetweenStepsOfRename(t *testing.T) {
+	t.Parallel()
+	const faults = "@5ms 0 create a\n@20ms 0 deafen 1\n@20ms 1 deafen 0\n@20ms 2 slow 3\n"
+	for _, updated := range []int{21_900, 22_500, 26_000} {
+		for i := range uint64(300) {
+			requests := []string{"@22000us 0 rename a", fmt.Sprintf("@%dus 1 content a", updated), fmt.Sprintf("@%dus 0 crash 10", 25_000+15*i)}
+			slices.Sort(requests) // by time
+			runRenames(t, Config{Seed: i, Nodes: 3, Writes: 2}, faults+strings.Join(requests, "\n"))
+		}
 	}
 }
 

@@ -40,11 +40,12 @@ func TestHistories(t *testing.T) {
 				if *timeFlag == 0 && i >= count || *timeFlag > 0 && time.Since(start) > *timeFlag {
 					return
 				}
-				if c, steps := Generate(first + i); Run(c, steps) != nil {
-					t.Error(explain(c, steps))
+				generators := []func(uint64) (Config, []Step){Generate}
+				if (first+i)%4 == 1 { // other histories seldom have a rename meet an update
+					generators = append(generators, generateRenames, generateRenameCrash)
 				}
-				if seed := first + i; seed%4 == 1 { // other histories seldom have a rename meet an update
-					if c, steps := generateRenames(seed); Run(c, steps) != nil {
+				for _, generate := range generators {
+					if c, steps := generate(first + i); Run(c, steps) != nil {
 						t.Error(explain(c, steps))
 					}
 				}
