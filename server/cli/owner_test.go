@@ -1,6 +1,7 @@
 package cli_test
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"net"
@@ -20,7 +21,7 @@ import (
 func statusForOtherUser(t *testing.T, method, url, key string) (status int, body string) {
 	t.Helper()
 	const otherUser = 4711
-	dial := func(network, address string) (net.Conn, error) {
+	dial := func(_ context.Context, network, address string) (net.Conn, error) {
 		runtime.LockOSThread() // a socket belongs to the file system user of its thread
 		defer runtime.UnlockOSThread()
 		if err := unix.Setfsuid(otherUser); err != nil {
@@ -34,7 +35,7 @@ func statusForOtherUser(t *testing.T, method, url, key string) (status int, body
 		t.Fatal(err)
 	}
 	request.Header.Set("X-API-Key", key)
-	response, err := (&http.Transport{Dial: dial, DisableKeepAlives: true}).RoundTrip(request)
+	response, err := (&http.Transport{DialContext: dial, DisableKeepAlives: true}).RoundTrip(request)
 	if err != nil {
 		t.Fatal(err)
 	}
