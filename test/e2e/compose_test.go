@@ -99,10 +99,12 @@ func TestComposeWithoutRoot(t *testing.T) {
 		t.Errorf("%+v", f)
 	}
 	run(0, "run --system store.yaml --cycles 1 --id x --workers 1")
-	os.Remove(filepath.Join(w.dir, "compose.yaml"))
 	run(0, "replay runs/x --cycle 1")
+	os.Remove(filepath.Join(w.dir, "compose.yaml"))
+	wantPhrases(t, "the error", run(2, "replay runs/x --cycle 1").stderr, "--set API_TOKEN=VALUE")
+	run(0, "replay runs/x --cycle 1 --set API_TOKEN="+token)
 	w.run(t, u, "report", "--out", "site", "runs/broken").wantStatus(t, 0)
-	for path, text := range map[string]string{"runs": password, "site": token, "mine": "seeded"} {
+	for path, text := range map[string]string{"runs": password + "\n" + token, "site": token, "mine": "seeded"} {
 		if found, _ := exec.Command("grep", "-rl", text, filepath.Join(w.dir, path)).CombinedOutput(); len(found) > 0 {
 			t.Errorf("%q is in %s", text, found)
 		}

@@ -166,13 +166,16 @@ func TestSecretsOfAKilledCampaign(t *testing.T) {
 }
 
 // newUndeclared has the same vars without secret: true. The short one is then an ordinary setting.
-func newUndeclared(t *testing.T) echoing { return newEchoing(t, "secret: true", "default: none") }
+func newUndeclared(t *testing.T) echoing {
+	return newEchoing(t, "secret: true", "default: none", "  refused:\n", "  refused:\n    params: {token: none}\n")
+}
 
 func TestUndeclaredCredentialsAreSecrets(t *testing.T) {
 	t.Parallel()
 	e := newUndeclared(t)
 	e.want(1, "run --system SYSTEM --id x --output json", "[redacted]")
 	e.want(1, "check-system SYSTEM")
+	e.want(2, "run --system SYSTEM --fault refused(node=0,token="+secretCore+")", "has a credential")
 	for line, status := range map[string]int{"replay runs/x --cycle 1": 1, "run --resume runs/x": 1, "minimize runs/x --cycles 1": 0} {
 		e.want(2, line, "the var c has no value", "--set c=VALUE")
 		e.want(status, line+" --set c="+secretC)
@@ -270,4 +273,20 @@ func TestSecretsOfAnAttachedService(t *testing.T) {
 	e.env = nil
 	e.want(5, "heal --hosts a --ssh-config "+bed.Config, "cannot log in with [redacted]")
 	e.wantNoLeak()
+}
+
+func TestRecordingIsKeptUnlessItHasACredential(t *testing.T) {
+	t.Parallel()
+	for command, repeated := range map[string]int{"env ": 0, `sh -c 'echo $TOKEN >{{.Dir}}/conf; exec $0 $@' env `: 2} {
+		e := echoing{workspace: newHabitStore(t, newWorkspace(t, currentUser()), "no-sync"), t: t}
+		changes := strings.NewReplacer("vars: {", "vars: {token: none, ", `command: "env `, `env: {TOKEN: "{{.Vars.token}}"}, command: "`+command)
+		e.writeText(t, "store.yaml", changes.Replace(string(fileContent(t, filepath.Join(e.dir, "store.yaml")))))
+		const set = " --set token=" + secretCore
+		e.want(1, "crash-points --system store.yaml --writes 2 --crashes-only --id x"+set)
+		e.want(2, "crash-points runs/crash-points/x --point 1")
+		e.want(repeated, "crash-points runs/crash-points/x --point 1"+set)
+		if found := e.leaks("runs"); found != nil {
+			t.Errorf("the credential is in %v", found)
+		}
+	}
 }

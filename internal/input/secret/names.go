@@ -91,8 +91,8 @@ var (
 	location     = regexp.MustCompile(`^(` + pathOrURL + `|[a-z\d_]+(/[a-z\d_]+)+)$`)
 	switchValue  = regexp.MustCompile(`(?i)^(|true|false|on|off|yes|no|none|0|1)$`)
 	ordinaryText = regexp.MustCompile(`^([A-Z]?[a-z]{1,11}|\d{1,7}|\.?/[a-z\d._/-]*)$`)
-	// wordsAndNumbers matches scram-sha-256 and 2027-01-02T03:04:05Z.
-	wordsAndNumbers = regexp.MustCompile(`^(?:(?:[A-Z]?[a-z]{1,15}\d{0,3}|[A-Z]{1,15}\d{0,3}|\d+[a-zA-Z]{0,3}|\d+T\d+)(?:[-_.:/, ]|$))+$`)
+	// wordsAndNumbers matches scram-sha-256, for=500ms and 2027-01-02T03:04:05Z.
+	wordsAndNumbers = regexp.MustCompile(`^(?:(?:[A-Z]?[a-z]{1,15}\d{0,3}|[A-Z]{1,15}\d{0,3}|\d+[a-zA-Z]{0,3}|\d+T\d+)(?:[-_.:/,= ]|$))+$`)
 )
 
 // isDistinctive reports whether a value is unlikely to occur by chance. The password "postgres" is also a word in many messages.

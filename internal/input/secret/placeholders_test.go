@@ -117,6 +117,7 @@ func TestTextOfAServiceLosesTheCredentialsThatItSpellsOut(t *testing.T) {
 	for _, text := range []string{
 		"cannot connect to postgres://app:«swordfish»@db/app", `{"access_token": "«9f3a7c21e5b84d06»"}`, "login password=«orders» user=ann",
 		"password authentication failed", `Put "http://10.0.0.1:80/keys/chaos-c1-w17": signal: killed`, "token: expired",
+		`drop_acks(request="POST /auth/token",for=500ms) had no effect`,
 	} {
 		got := r.Text(strings.NewReplacer("«", "", "»", "").Replace(text))
 		if want := marked.ReplaceAllLiteralString(text, secret.Marker); got != want || r.Text(got) != want {

@@ -114,6 +114,13 @@ func firstGroup(text string, match []int) Literal {
 	return Literal{}
 }
 
+// IsInParameter reports whether a text such as a schedule has a credential as NAME=VALUE.
+func IsInParameter(text string) bool {
+	return slices.ContainsFunc(Scan(text, Config), func(l Literal) bool {
+		return l.strength >= usuallySecret && isDistinctive(l.Value) && strings.HasSuffix(strings.TrimSuffix(text[:l.start], `"`), "=")
+	})
+}
+
 // WithoutLiterals replaces the results of Scan by Marker. So the password of postgres://postgres:postgres@db goes, and the rest stays.
 func WithoutLiterals(text string, syntax Syntax) string {
 	found := Scan(text, syntax)

@@ -47,7 +47,7 @@ func ReplayCampaign(base runner.Registry, stored *Plan, s Selection, user Reques
 	p.replayed.program = describeProgram(p)
 	if user.System == "" && p.Definition != "" {
 		p.replayed.program += ", as the campaign has stored it"
-		p.Warnings = append(p.Warnings, checkDescription(stored)...)
+		p.Warnings = append(p.Warnings, checkDescription(stored, user.Set)...)
 	}
 	if f == nil {
 		return p, repeatPassed(p, user)
@@ -186,9 +186,9 @@ func describeProgram(p *Plan) string {
 }
 
 // checkDescription warns if the file no longer has the description that a campaign has stored.
-func checkDescription(stored *Plan) []error {
+func checkDescription(stored *Plan, set map[string]string) []error {
 	path := descriptionPath(stored)
-	current, err := catalog.SelectWith(path, stored.SetWithSecrets())
+	current, err := catalog.SelectWith(path, secret.Values(stored.SetWithSecrets()).With(set))
 	if err == nil && current.Definition == stored.Definition && current.Compose == stored.Compose {
 		return nil
 	}

@@ -98,6 +98,9 @@ const DefaultOut = "runs"
 func New(ctx context.Context, base runner.Registry, q Request) (*Plan, error) {
 	p, err := newPlan(ctx, base, q, catalog.Discover)
 	if err == nil {
+		err = checkSchedules(p)
+	}
+	if err == nil {
 		err = addRegressions(ctx, p, len(q.Faults) > 0)
 	}
 	if err != nil {

@@ -29,8 +29,8 @@ func (s storedCampaign) withSecrets(user Request) (runner.Campaign, error) {
 		case s.isVar(source.Name):
 			errs = append(errs, fmt.Errorf("%w, or give it with --set %s=VALUE", err, source.Name))
 		case user.System == "": // another system has its own
-			errs = append(errs, fmt.Errorf("the credential %s is not stored, and %s no longer gives it: give it with --set %[1]s=VALUE",
-				source.Name, s.descriptionPath()))
+			errs = append(errs, fmt.Errorf("the credential %s is not stored, and the file or variable that had it has changed: "+
+				"restore that, or give it with --set %[1]s=VALUE", source.Name))
 		}
 		return value
 	}
@@ -65,6 +65,17 @@ func (p *Plan) ChangesIn(set map[string]string) []string {
 		current, isSet := p.SetWithSecrets()[name]
 		return current == set[name] && isSet || !isSet && slices.Contains(credentials, set[name])
 	})
+}
+
+// checkSchedules refuses a credential in a fault. Records and reproducers must spell out their schedules, because those identify them.
+func checkSchedules(p *Plan) error {
+	for _, s := range p.Schedules {
+		if text := s.String(); secret.IsInParameter(text) {
+			return inputError("--fault: %s has a credential, which every record would store: put * into a pattern, or give a fault of your own a var",
+				secret.WithoutLiterals(text, secret.Config))
+		}
+	}
+	return nil
 }
 
 func (s storedCampaign) isVar(name string) bool {
