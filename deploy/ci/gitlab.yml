@@ -42,5 +42,7 @@ chaos-search:
   variables:
     CHAOS_MODE: search
     CHAOS_DURATION: 30m
+  artifacts:
+    expire_in: never # a search may have the only evidence of a rare failure
   rules:
     - if: $CI_PIPELINE_SOURCE == "schedule" || $CI_PIPELINE_SOURCE == "web"
