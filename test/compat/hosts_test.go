@@ -57,7 +57,10 @@ func checkAttach(t *testing.T, old, current programs) {
 	run := []string{"run", "--system", "service.yaml", "--ssh-config", s.Config, "--lease", "2m", "--fault", pausePeer}
 	old.record(t, s.dir, passed, append(run, "--yes")...)
 	checkFolder(t, old, current, s.dir, passed)
-	current.record(t, s.dir, passed, append(run, "--out", "new")...) // the stored consent still holds
+	const refused = 4
+	run = append(run, "--out", "new")
+	current.record(t, s.dir, refused, run...) // the consent of these releases names no fault
+	current.record(t, s.dir, passed, append(run, "--yes")...)
 	sshhosts.Await(t, patience, s.Hosts[0].CheckClean)
 }
 
