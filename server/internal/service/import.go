@@ -78,10 +78,8 @@ func (r *ImportResult) importMemory(tx store.Tx, m memory.Memory, now time.Time)
 	m = m.Normalize()
 	existing, err := tx.GetByTitle(m.Title, m.Namespace)
 	if err == nil && memory.IsOverwritten(existing, m) {
-		existing.ID = memory.NewID() // the archive hides a memory while a live one has its ID
+		existing, err = archiveOverwritten(tx, existing, now)
 		r.Archived = append(r.Archived, existing)
-		archived := memory.ArchivedMemory{Memory: existing, ArchivedAt: memory.FormatTime(now), ArchiveReason: memory.ArchiveReasonForget}
-		err = tx.PutRecord(archived.Record(now.UnixNano()))
 	}
 	if err != nil && !errors.Is(err, store.ErrNotFound) {
 		return m, err
@@ -94,6 +92,14 @@ func (r *ImportResult) importMemory(tx store.Tx, m memory.Memory, now time.Time)
 		r.MergedIDs[m.ID] = saved.ID
 	}
 	return saved, err
+}
+
+// archiveOverwritten returns the memory with its ID in the archive. That is a new one, because the archive hides a memory while a live one
+// has its ID.
+func archiveOverwritten(tx store.Tx, m memory.Memory, now time.Time) (memory.Memory, error) {
+	m.ID = memory.NewID()
+	archived := memory.ArchivedMemory{Memory: m, ArchivedAt: memory.FormatTime(now), ArchiveReason: memory.ArchiveReasonForget}
+	return m, tx.PutRecord(archived.Record(now.UnixNano()))
 }
 
 // importLink returns *InvalidError if the link is invalid or lacks one of its memories.

@@ -81,7 +81,7 @@ func (s *Service) SyncPush(ctx context.Context, r PushRequest) (PushResult, erro
 }
 
 func (s *Service) applyPush(ctx context.Context, r PushRequest, result *PushResult) error {
-	merged, err := s.mergeLegacy(ctx, r.Memories, r.Deleted)
+	merged, err := s.mergeLegacy(ctx, r.Memories, r.Deleted, false)
 	if err != nil {
 		return err
 	}
@@ -113,14 +113,17 @@ func (s *Service) applyPush(ctx context.Context, r PushRequest, result *PushResu
 
 // mergedChange is the result of merging a memory or a deletion.
 type mergedChange struct {
-	id      string // here
-	changed bool
-	err     error // why it was refused, or nil
+	id       string // here
+	changed  bool
+	err      error           // why it was refused, or nil
+	archived []memory.Memory // the memory that it has overwritten, if any
 }
 
 // mergeLegacy merges memories without replication state, and deletes others, in one transaction. It returns a result for
-// each memory and then for each deleted id.
-func (s *Service) mergeLegacy(ctx context.Context, memories []memory.Memory, deleted []string) (merged []mergedChange, err error) {
+// each memory and then for each deleted id. It can archive a memory that another one with its title overwrites.
+func (s *Service) mergeLegacy(
+	ctx context.Context, memories []memory.Memory, deleted []string, archives bool,
+) (merged []mergedChange, err error) {
 	err = s.writeAsync(ctx, func(tx store.Tx) error {
 		merged = nil
 		for _, m := range memories {
@@ -138,6 +141,12 @@ func (s *Service) mergeLegacy(ctx context.Context, memories []memory.Memory, del
 					s.clock.Observe(at) // so that later writes of this node are newer
 				}
 				result = mergedChange{id: now.ID, changed: err == nil && !memory.Equal(old, now), err: err}
+				if archives && result.changed && old.ID != "" && now.UpdatedAt == m.UpdatedAt && memory.IsOverwritten(old, m) {
+					if old, err = archiveOverwritten(tx, old, s.clock.Now()); err != nil {
+						return err
+					}
+					result.archived = []memory.Memory{old}
+				}
 			}
 			merged = append(merged, result)
 		}
@@ -189,7 +198,7 @@ func (s *Service) mergeLinks(ctx context.Context, links []memory.Record) (merged
 // MergeLegacy merges memories of a server that does not take part in replication. It returns how many of them changed
 // something, and how many were refused. Those that were deleted here do not count.
 func (s *Service) MergeLegacy(ctx context.Context, memories []memory.Memory) (changed, refused int, err error) {
-	merged, err := s.mergeLegacy(ctx, memories, nil)
+	merged, err := s.mergeLegacy(ctx, memories, nil, false)
 	for _, m := range merged {
 		switch {
 		case m.changed:
@@ -205,18 +214,19 @@ func (s *Service) MergeLegacy(ctx context.Context, memories []memory.Memory) (ch
 var ErrDeleted = store.ErrDeleted
 
 // MergeMemories merges memories of another database in one transaction. The newer version of a memory wins, and memories
-// that were deleted here stay deleted. It returns an error for each refused memory, which is ErrDeleted for those.
-func (s *Service) MergeMemories(ctx context.Context, memories []memory.Memory) (refused []*BatchError, err error) {
-	merged, err := s.mergeLegacy(ctx, memories, nil)
+// that were deleted here stay deleted. Their error is ErrDeleted. The result has only Errors and Archived.
+func (s *Service) MergeMemories(ctx context.Context, memories []memory.Memory) (result ImportResult, err error) {
+	merged, err := s.mergeLegacy(ctx, memories, nil, true)
 	if err != nil {
-		return nil, fmt.Errorf("merge %d memories: %w", len(memories), err)
+		return result, fmt.Errorf("merge %d memories: %w", len(memories), err)
 	}
 	for _, m := range merged {
 		if m.err != nil {
-			refused = append(refused, &BatchError{m.id, m.err})
+			result.Errors = append(result.Errors, &BatchError{m.id, m.err})
 		}
+		result.Archived = append(result.Archived, m.archived...)
 	}
-	return refused, nil
+	return result, nil
 }
 
 // SinceQuery selects rows that changed after a time.

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"chaosctl/server/internal/memory"
+	"chaosctl/server/internal/transfer"
 )
 
 func TestImportArchivesNewerMemory(t *testing.T) {
@@ -56,5 +57,22 @@ func TestLinksFollowMergedMemory(t *testing.T) {
 	result := importText(t, db, exportText(t, memories, memory.Link{SourceID: memories[0].ID, TargetID: memories[1].ID, Relation: "supersedes"}))
 	if exported, _ := exportAll(t, db); result.Dropped() != 0 || len(exported.Links) != 1 || exported.Links[0].SourceID != existing.ID {
 		t.Errorf("links %+v, errors %q", exported.Links, result.Errors())
+	}
+}
+
+func TestMergeArchivesOtherMemoryWithTheTitle(t *testing.T) {
+	t.Parallel()
+	local, remote := openDatabase(t), openDatabase(t)
+	older, newer := newMemory("a", "older", "2024-01-01T00:00:00Z"), newMemory("b", "newer", "2024-01-02T00:00:00Z")
+	newer.Title = older.Title
+	importText(t, local, exportText(t, []memory.Memory{older}))
+	importText(t, remote, exportText(t, []memory.Memory{newer}))
+	for range 2 {
+		_, err := transfer.Sync(t.Context(), local, remote, transfer.SyncOptions{AgentID: "bob", Direction: transfer.SyncMerge})
+		here, _ := local.ListArchive(t.Context(), nil, 10, 0)
+		there, _ := remote.ListArchive(t.Context(), nil, 10, 0)
+		if err != nil || len(here) != 1 || here[0].Content != "older" || len(there) != 0 {
+			t.Fatalf("archives %+v and %+v, %v", here, there, err)
+		}
 	}
 }

@@ -138,9 +138,9 @@ func (w *syncWriter) flush(ctx context.Context) error {
 	if len(w.newer) == 0 {
 		return nil
 	}
-	refused, err := w.importer.to.MergeMemories(ctx, w.newer)
+	result, err := w.importer.to.MergeMemories(ctx, w.newer)
 	w.newer = w.newer[:0]
-	w.importer.report.add(Report{Refused: refused})
+	w.importer.report.add(Report{Refused: result.Errors, Archived: result.Archived})
 	return err
 }
 
