@@ -51,6 +51,24 @@ func TestKnownLimits(t *testing.T) {
 			0 rename b
 			0 rename c
 			0 rename d`},
+		"refused_update": {40110, "no order of the requests explains", `
+			@5ms 0 tags a
+			@5.12ms 2 busy 116
+			@5.12ms 2 content a
+			@17.16ms 2 create a
+			@95.93ms 2 content a
+			@99.16ms 1 slow 17
+			@103.15ms 1 create a
+			@107.17ms 1 tags a
+			@110.19ms 0 restore a
+			@110.19ms 2 delete a
+			@110.19ms 1 restore a
+			@112.44ms 0 restore a
+			@112.44ms 2 create a
+			@113.31ms 0 wipe 9
+			@113.31ms 2 rename a
+			@120.09ms 1 busy 126
+			@123.79ms 1 content a`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
