@@ -53,9 +53,9 @@ func resolveID(s State, item Item) (Item, error) {
 		return item, err
 	}
 	switch c := cmp.Compare(item.details().Changed[Identity], other.details().Changed[Identity]); {
-	case other.withdrawsRename(item):
+	case other.WithdrawsRename(item):
 		return withNewID(item), nil
-	case item.withdrawsRename(other):
+	case item.WithdrawsRename(other):
 		return item, s.Put(withNewID(other))
 	case c < 0 || c == 0 && Compare(item.Key, other.Key) > 0:
 		return withoutID(item, other), nil
@@ -63,9 +63,9 @@ func resolveID(s State, item Item) (Item, error) {
 	return item, s.Put(withoutID(other, item))
 }
 
-// withdrawsRename reports whether the rename that gave another memory the id of this one was refused. The withdrawal may reach the former
+// WithdrawsRename reports whether the rename that gave another memory the id of this one was refused. The withdrawal may reach the former
 // key first.
-func (i Item) withdrawsRename(other Item) bool {
+func (i Item) WithdrawsRename(other Item) bool {
 	return Withdrawal(i.details().Withdrawn).has(other.details().Changed[Identity])
 }
 
@@ -73,7 +73,7 @@ func (i Item) withdrawsRename(other Item) bool {
 // with aliases stays, because the renaming node may not have known their creates. Otherwise, that node's deletion removes it later.
 func withoutID(i, other Item) Item {
 	if renamed := other.details().Changed[Identity]; i.Version() < renamed && i.details().Aliases == nil {
-		return Delete(i, renamed)
+		return DeleteByRename(i, other)
 	}
 	return withNewID(i)
 }

@@ -40,7 +40,7 @@ func effect(before, after, state Item) (all, some bool) {
 		return some && !removesMore(after, state), some
 	}
 	isCreated := before.Life != after.Life
-	all = HasIDs(state, Item{ID: after.ID}) || !isCreated && !state.HadID(after.ID) // the client gets this id
+	all = HasIDs(state, Item{ID: after.ID}) || !isCreated && !state.hadID(after.ID) // the client gets this id
 	some = isCreated && after.Life == state.Life
 	for f := range Identity {
 		if isCreated && f >= Priority || !isCreated && after.Changed(f) == before.Changed(f) { // others may have raised it

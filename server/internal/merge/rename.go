@@ -158,7 +158,7 @@ func (r *Rename) isOriginal(i Item) bool {
 	if i.Memory != nil && (i.Life != r.source.Life || i.details().Aliases != nil) {
 		return false
 	}
-	return i.withContent().Memory != nil && (i.ID == r.ID || i.HadID(r.ID))
+	return i.withContent().Memory != nil && (i.ID == r.ID || i.hadID(r.ID))
 }
 
 // withLateChanges adds the changes of the original that the first try did not know, also those from before the fence. They get the earliest
@@ -193,6 +193,23 @@ func Follow(moved, former Item) Item {
 	return Join(moved, newState(moved, &m, details))
 }
 
+// FollowBack returns an original whose rename was withdrawn, with the changes that clients have made under the new key. They are later
+// than the fence.
+func FollowBack(original, moved Item) Item {
+	details := moved.details()
+	for f := range Identity {
+		if moved.Changed(f) <= original.Changed(Tier) {
+			details.Changed[f] = 1 // loses against the original
+		}
+	}
+	return Follow(original, moved.withDetails(details))
+}
+
+// DeleteByRename returns the tombstone of a former state. It has the time of the rename, so the memory returns if that is withdrawn.
+func DeleteByRename(former, moved Item) Item {
+	return former.deletedAt(moved.details().Changed[Identity])
+}
+
 // IsRenamed reports whether the item is a memory that got its id from another one.
 func (i Item) IsRenamed() bool { return i.Memory != nil && i.details().Changed[Identity] != 0 }
 
@@ -208,8 +225,7 @@ func (i Item) Continues(earlier Item) bool {
 
 // IsDuplicateOf reports whether the item is an earlier state of its key with a new id, and no other memory was merged into it.
 func (i Item) IsDuplicateOf(earlier Item) bool {
-	return i.Memory != nil && i.Life == earlier.Life && i.HadID(earlier.ID) && i.details().Aliases == nil
+	return i.Memory != nil && i.Life == earlier.Life && i.hadID(earlier.ID) && i.details().Aliases == nil
 }
 
-// HadID reports whether the memory has given up an id.
-func (i Item) HadID(id string) bool { return slices.Contains(i.details().FormerIDs, id) }
+func (i Item) hadID(id string) bool { return slices.Contains(i.details().FormerIDs, id) }

@@ -13,8 +13,9 @@ func (n *Node) quorum() merge.Quorum { return merge.QuorumOf(n.options.Writes, n
 
 // applyAndFollow is applyAndLog for an item that may belong to a renamed memory.
 func (n *Node) applyAndFollow(tx Tx, current, item merge.Item) (stored merge.Item, err error) {
+	withdrawn := merge.WithdrawalOf(item, item)
 	var rival merge.Item // has the id of the item under another key
-	if item.IsRenamed() && current.Origin != item.Origin {
+	if (item.IsRenamed() || item.Memory != nil && withdrawn != nil) && current.Origin != item.Origin {
 		if rival, err = merge.Find(tx, item.ID); err != nil {
 			return stored, err
 		}
@@ -22,7 +23,6 @@ func (n *Node) applyAndFollow(tx Tx, current, item merge.Item) (stored merge.Ite
 	if stored, err = applyAndLog(tx, current, item); err != nil {
 		return stored, err
 	}
-	withdrawn := merge.WithdrawalOf(item, item)
 	isUnaffected := stored.Continues(item) && !stored.IsRenamed() && rival.Memory == nil && withdrawn == nil
 	if item.Kind != "" || isUnaffected && (current.Memory == nil || stored.Continues(current)) {
 		return stored, nil
@@ -34,7 +34,7 @@ func (n *Node) applyAndFollow(tx Tx, current, item merge.Item) (stored merge.Ite
 		}
 	}
 	isKnown := current.Memory != nil && current.ID == stored.ID && stored.Continues(current)
-	if err == nil && stored.IsRenamed() && !isKnown {
+	if err == nil && (stored.IsRenamed() || stored.Memory != nil && withdrawn != nil) && !isKnown {
 		err = followPending(tx, stored.ID)
 	}
 	if err != nil {
@@ -53,13 +53,14 @@ func (n *Node) followLeft(tx Tx, current, item, stored, rival merge.Item) (err e
 		left = append(left, rival)
 		err = removeDuplicate(tx, rival)
 	}
-	if err == nil && item.Memory != nil && !stored.Continues(item) {
-		if n.quorum() == merge.OneNode { // otherwise it may still be refused; if not, the nodes that have stored it follow
-			left = append(left, item)
-		}
-		if !current.IsDuplicateOf(item) { // clients may know the id of an earlier one
-			err = removeDuplicate(tx, item)
-		}
+	// Two tombstones can also bring a memory back, if each lacks a change of the other.
+	if joined := merge.Join(current, item); err == nil && joined.Memory != nil && stored.IsDuplicateOf(joined) {
+		left = append(left, joined)
+		err = removeDuplicate(tx, joined)
+	}
+	// With more copies, the item may still be refused. If it is not, the nodes that have stored it follow.
+	if item.Memory != nil && !stored.Continues(item) && n.quorum() == merge.OneNode {
+		left = append(left, item)
 	}
 	for i := 0; err == nil && i < len(left); i++ {
 		err = follow(tx, left[i])
@@ -81,6 +82,8 @@ func follow(tx Tx, former merge.Item) error {
 		return tx.AddUndo(UndoEntry{Item: former})
 	case moved.RenamedAfter(former):
 		return applyWithdrawal(tx, merge.WithdrawalOf(former, former).AddTo(merge.Follow(moved, former)))
+	case moved.WithdrawsRename(former):
+		return applyWithdrawal(tx, merge.WithdrawalOf(former, former).AddTo(merge.FollowBack(moved, former)))
 	}
 	return nil
 }
@@ -105,7 +108,7 @@ func removeDuplicate(tx Tx, former merge.Item) error {
 		return err
 	}
 	if _, err = applyAndLog(tx, moved, merge.Follow(moved, duplicate)); err == nil {
-		_, err = applyAndLog(tx, duplicate, merge.Delete(duplicate, 0))
+		err = tx.Put(merge.DeleteByRename(former, moved))
 	}
 	return err
 }
@@ -145,9 +148,8 @@ func followRemains(tx Tx, key merge.Key, id string, withdrawn merge.Withdrawal) 
 	if withdrawn.Affects(moved) {
 		err = applyWithdrawal(tx, withdrawn.AddTo(moved))
 	}
-	if err != nil || !former.IsDeleting() || former.ID != id && !former.HadID(id) {
+	if err != nil || !former.IsDeleting() || former.ID != id {
 		return err
 	}
-	former.ID = id
 	return follow(tx, former)
 }

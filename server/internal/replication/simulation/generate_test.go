@@ -278,7 +278,7 @@ func generateRenames(seed uint64) (Config, []Step) {
 	return c, g.steps
 }
 
-// generateRenameCrash returns a history in which node 0 crashes while it renames a memory. Node 1 updates the memory meanwhile, and
+// generateRenameCrash returns a history in which node 0 fails while it renames a memory. Node 1 updates the memory meanwhile, and
 // reaches node 0 only through slow nodes.
 func generateRenameCrash(seed uint64) (Config, []Step) {
 	c, _ := Generate(seed)
@@ -295,6 +295,13 @@ func generateRenameCrash(seed uint64) (Config, []Step) {
 	}
 	within := func(delays int) time.Duration { return time.Duration(g.IntN(100*delay*delays)) * 10 * time.Microsecond }
 	steps := []Step{{At: start + within(1), Verb: Rename}, {At: start + within(5), Verb: Crash, Argument: g.IntN(30)}}
+	if g.IntN(3) == 0 { // it stays up, but hears no answers any more and refuses the rename
+		cut := steps[1].At
+		steps = steps[:1]
+		for node := 2; node < c.Nodes; node++ {
+			steps = append(steps, Step{At: cut, Verb: Deafen, Argument: node})
+		}
+	}
 	for range 1 + g.IntN(3) {
 		steps = append(steps, Step{At: start + within(3), Node: 1 + g.IntN(c.Nodes-1), Verb: [...]Verb{Content, Tags}[g.IntN(2)]})
 	}

@@ -211,6 +211,15 @@ func TestRareHistories(t *testing.T) {
 			@26.81ms 1 content a
 			@29.27ms 0 crash 28
 			@29.8ms 1 tags a`},
+		"update that has moved with a rename which is refused": {1799101622614108600, `
+			@5ms 0 rename a
+			@6.11ms 0 break
+			@46.11ms 0 create a
+			@47.81ms 1 content a
+			@47.81ms 0 slow 104
+			@47.81ms 0 rename a
+			@47.81ms 0 collect
+			@100.78ms 1 content a`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
