@@ -134,11 +134,14 @@ func (c *cluster) isReplaced(register string, by *request) bool {
 // the effect of the first. A node whose disk lost changes does not know them for a while. Its acknowledgement of them may
 // still be on its way at that time, so what counts is when the first request last wrote.
 func (c *cluster) precedes(a, b *request) bool {
-	end := a.end
+	end, start := a.end, b.start
 	if a.outcome != acknowledged {
 		end += a.clockError
+		if b.Verb == finishRename { // a late write loses against requests that clients have started after it, and both steps are one
+			start = b.firstPart.start
+		}
 	}
-	if end >= b.start || !c.hasMajority() {
+	if end >= start || !c.hasMajority() {
 		return false
 	}
 	return !c.hasLost(a, b)
