@@ -12,7 +12,8 @@ import (
 // SetWithSecrets returns the settings of the system that differ from their defaults. They must not be stored.
 func (c Campaign) SetWithSecrets() map[string]string { return c.Secrets.With(c.Set) }
 
-func (c Campaign) written() secret.Settings {
+// Written returns the parts of the settings that can hold credentials.
+func (c Campaign) Written() secret.Settings {
 	descriptions := []string{c.Definition}
 	for _, file := range c.FaultFiles {
 		descriptions = append(descriptions, file.Text)
@@ -32,7 +33,7 @@ func (c Campaign) withWritten(s secret.Settings) Campaign {
 }
 
 // Credentials returns those that the settings have without declaring them as secrets.
-func (c Campaign) Credentials() secret.Credentials { return secret.Detect(c.written()) }
+func (c Campaign) Credentials() secret.Credentials { return secret.Detect(c.Written()) }
 
 // HasSecrets reports whether the settings have a secret or a credential, which the files of the nodes may then hold.
 func (c Campaign) HasSecrets() bool {
@@ -86,7 +87,7 @@ func (p *Plan) SourceOf(name string) secret.Source {
 
 // Reveal fills those placeholders of a public campaign that have values.
 func (c Campaign) Reveal(values secret.Values) Campaign {
-	c = c.withWritten(values.Reveal(c.written()))
+	c = c.withWritten(values.Reveal(c.Written()))
 	c.CredentialSources = slices.DeleteFunc(slices.Clone(c.CredentialSources), func(s secret.Source) bool { return values[s.Name] != "" })
 	return c
 }

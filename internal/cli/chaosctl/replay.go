@@ -68,7 +68,7 @@ func replacementFlags(env Env) []cli.Flag {
 		&cli.StringFlag{Name: flagBin, Usage: "run `PROGRAM` in place of the one that failed"},
 		&cli.StringFlag{Name: flagBinNext, Usage: "let the fault upgrade change to `PROGRAM`"},
 		setFlag(), faultFileFlag(), pluginsFlag(), labFlag(env),
-		&cli.StringFlag{Name: flagOut, DefaultText: "the campaign's folder, else " + campaign.DefaultOut, Usage: "store the cycles below `FOLDER`"},
+		&cli.StringFlag{Name: flagOut, DefaultText: "the campaign's folder, else " + campaign.DefaultOut + "; for a command, as in crash-points", Usage: "store the cycles below `FOLDER`"},
 	}
 }
 

@@ -84,6 +84,10 @@ func (w descriptionWalker) walk(node ast.Node, parent, key string) {
 		switch {
 		case isVar:
 			w.varValues[key] = append(w.varValues[key], finding{at, text})
+		case parent == "files" && (isCredentialName(key) || strings.HasSuffix(key, ".env")):
+			for _, value := range InPrivateFile(templateAction.ReplaceAllString(text, "0")) {
+				w.add(at.after(text[:max(strings.Index(text, value), 0)]), value)
+			}
 		case parent == "headers":
 			w.addHeader(at, key, text)
 		case parent == "env", parent == "settings", parent == "values":

@@ -3,8 +3,8 @@ package secret
 import (
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
+	"unicode"
 )
 
 const action = `\{\{.*?\}\}`
@@ -77,8 +77,10 @@ func (d *detector) addTemplate(at place, text string, s strength) {
 		}
 		uses[m[2]] = max(uses[m[2]], s)
 	}
-	for _, part := range slices.DeleteFunc(templateAction.Split(text, -1), func(part string) bool { return !looksRandom(part) }) {
-		d.add(at, part)
+	for _, part := range templateAction.Split(text, -1) {
+		if looksRandom(part) || s == alwaysSecret && strings.ContainsFunc(part, unicode.IsDigit) && hasMixedCharacters(part) {
+			d.add(at, part)
+		}
 	}
 	for _, quoted := range stringLiteral.FindAllString(varReference.ReplaceAllString(strings.Join(actions, ""), ""), -1) {
 		start := max(strings.Index(quoted, ":"), 0) + 1 // as in {{base64 "NAME:PASSWORD"}}

@@ -100,6 +100,10 @@ func isDistinctive(value string) bool {
 	return len(value) >= MinSearched && !ordinaryText.MatchString(value)
 }
 
+// IsUnique reports whether a credential can stand for nothing else, so that each of its occurrences follows a change of its source. The
+// password shop_dev may also be the name of a database.
+func IsUnique(value string) bool { return looksGenerated(value) }
+
 // looksRandom distinguishes a token from a setting such as "2", "quorum", "read-committed" or "/api/v1/orders".
 func looksRandom(text string) bool {
 	const short, long = 8, 16

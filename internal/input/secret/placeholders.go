@@ -15,7 +15,7 @@ import (
 // Placeholder returns the text that stands for a secret in stored settings. It is a plain word in YAML, JSON, a URL and a shell.
 func Placeholder(name string) string { return "chaosctl-secret-" + name + "-value" }
 
-var placeholder = regexp.MustCompile(Placeholder(`[\w-]+?`))
+var placeholder = regexp.MustCompile(Placeholder(`([\w-]+?)`))
 
 // WithoutPlaceholders replaces placeholders by Marker, for a reader who cannot fill them.
 func WithoutPlaceholders(text string) string {
@@ -46,9 +46,9 @@ func escapeJSON(text string) string {
 
 // withholder gives the credentials of some settings their placeholders.
 //
-// A var is withheld as a whole, under its own name. A value in a file is named after its key, so that a replay finds it again after the
-// file has been edited elsewhere. A distinctive value is replaced wherever it occurs, and an ordinary word only after the text that shows
-// it to be a credential. So "url: postgres://app:postgres@db" becomes "url: postgres://app:chaosctl-secret-url_password-value@db".
+// A var is withheld as a whole, under its own name. A value in a file is named after its key, and Refill finds it again. A distinctive
+// value is replaced wherever it occurs, and an ordinary word only after the text that shows it to be a credential.
+// So "url: postgres://app:postgres@db" becomes "url: postgres://app:chaosctl-secret-url_password-value@db".
 type withholder struct {
 	texts  []string // of the settings
 	spans  [][]span // of each text
@@ -72,7 +72,9 @@ func withhold(s Settings, found []finding) (Settings, Values) {
 		if slices.ContainsFunc(found, isOwn) || slices.ContainsFunc(found, isWithin) {
 			w.values[name] = value
 			w.set[name] = Placeholder(name)
-			w.markEverywhere(name, value)
+			if IsUnique(value) {
+				w.markEverywhere(name, value)
+			}
 		}
 	}
 	for _, f := range found {
@@ -151,6 +153,9 @@ func (w *withholder) nameOf(f finding, value string) string {
 	return name
 }
 
+// leadOf returns the last word of a text, and the punctuation after it that is no layout.
+func leadOf(text string) string { return layout.ReplaceAllString(lead.FindString(lastPart(text)), "") }
+
 func lastPart(text string) string { return text[max(0, len(text)-maxBefore):] }
 
 func (w *withholder) occurrences(text int, name, value string) (all []span) {
@@ -174,7 +179,7 @@ func (w *withholder) markEverywhere(name, value string) {
 // markWord marks an ordinary word after the text of its finding. If the file has that text in another form, it marks the word everywhere.
 func (w *withholder) markWord(f finding, name, value string) {
 	text := w.texts[f.text]
-	wanted := layout.ReplaceAllString(lead.FindString(lastPart(f.before)), "")
+	wanted := leadOf(f.before)
 	var anywhere, afterLead []span
 	for _, s := range w.occurrences(f.text, name, value) {
 		before := lastPart(text[:s.start])

@@ -49,6 +49,11 @@ func TestCredentialsOfADescriptionAreWithheld(t *testing.T) {
 		`write: {command: "mysql -h {{.Host}} -p«VALUE»"}`,
 		`roles: {cache: {system: redis, settings: {requirepass: «VALUE»}}}`,
 		"node:\n  files:\n    app.ini: |\n      USER = ann\n      PASSWD = «VALUE»\n",
+		`node: {files: {a.yaml: "db:\n  password: |\n    «VALUE»\n"}}`,
+		"node:\n  files:\n    a.yaml: |\n      - name: DB_PASSWORD\n        value: «VALUE»\n",
+		`setup: {body: '{"type": "password", "value": "«VALUE»"}'}`,
+		`node: {files: {.pgpass: "{{.Host}}:{{.Port}}:*:app:«VALUE»\n"}}`,
+		`write: {command: "sshpass -p «VALUE» ssh db"}`,
 		`name: x # was https://ann:«VALUE»@example.com`,
 		`«write: {headers: [VALUE»`,
 	} {
@@ -59,6 +64,7 @@ func TestCredentialsOfADescriptionAreWithheld(t *testing.T) {
 	for _, text := range []string{
 		`db: {system: postgres, env: {POSTGRES_PASSWORD: «postgres», URL: "postgres://postgres:«postgres»@db/postgres"}}`,
 		`node: {env: {DB_PASSWORD: «x7Kq92ab»}, command: "app «x7Kq92ab»"}`,
+		`node: {env: {DB_PASSWORD: "«Zq82»{{.Node}}"}}`,
 		`node: {env: {DB_PASSWORD: '«it''s-x7Kq92ab»', STRIPE_SECRET_KEY: "«a\"x7Kq92ab»"}}`,
 		`node: {command: "app «sk_live_madeUpForTests» nats://«s3cr3tT0ken»@bus"}`,
 		"node:\n  files:\n    k: |\n      «-----BEGIN PRIVATE KEY-----\n      bWFkZSB1cA==\n      -----END PRIVATE KEY-----»\n",
@@ -103,12 +109,30 @@ func TestVarIsWithheldWhereverItStands(t *testing.T) {
 	}
 }
 
-func TestEditedDescriptionFillsThePlaceholders(t *testing.T) {
-	const stored = `node: {command: "app --token a1B2c3d4", env: {DB_PASSWORD: first, URL: "redis://:second@cache"}}`
-	const edited = "# fixed\nnode:\n  env: {SMTP_PASSWORD: other, URL: 'redis://:second@db', DB_PASSWORD: first}\n  command: app --sync --token a1B2c3d4"
-	public := secret.Detect(inDescription(stored)).Public
-	if got := secret.Detect(inDescription(edited)).ByName.Reveal(public).Descriptions[0]; got != stored {
-		t.Errorf("got %s", got)
+func TestEditedDescriptionFillsOnlyItsOwnPlaceholders(t *testing.T) {
+	const (
+		keys     = `node: {command: "app --token a1B2c3d4", env: {DB_PASSWORD: first, URL: "redis://:second@cache"}}`
+		alice    = "- psql -c \"CREATE USER alice PASSWORD 'first'\"\n"
+		bob      = "- psql -c \"CREATE USER bob PASSWORD 'second'\"\n"
+		carol    = "- psql -c \"CREATE USER carol PASSWORD 'third'\"\n"
+		urls     = "command: app --db postgres://app:first@db --mq amqp://app:second@mq"
+		database = "node: {command: app --database app123, env: {DB_PASSWORD: app123}}"
+	)
+	for _, c := range []struct{ stored, edited, want string }{
+		{keys, "# fixed\nnode:\n  env: {SMTP_PASSWORD: other, URL: 'redis://:second@db', DB_PASSWORD: first}\n  command: app --sync --token a1B2c3d4", keys},
+		{keys, strings.Replace(keys, "first", "rotated", 1), strings.Replace(keys, "first", "rotated", 1)},
+		{alice + bob, carol + alice + bob, alice + bob},
+		{alice + bob, bob + alice, alice + bob},
+		{alice + bob, bob, strings.Replace(alice, "first", "*", 1) + bob},
+		{urls, strings.Replace(urls, "app --db", "app --audit postgres://app:third@audit --db", 1), urls},
+		{database, database, database},
+		{database, strings.Replace(database, "PASSWORD: app123", "PASSWORD: rotated77", 1), strings.ReplaceAll(database, "app123", "*")},
+	} {
+		public := secret.Detect(inDescription(c.stored)).Public
+		filled := secret.Detect(inDescription(c.edited)).Refill(public).Reveal(public).Descriptions[0]
+		if got := placeholder.ReplaceAllString(filled, "*"); got != c.want {
+			t.Errorf("from %s\ngot  %s\nwant %s", c.edited, got, c.want)
+		}
 	}
 }
 

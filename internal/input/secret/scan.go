@@ -45,7 +45,7 @@ var shapes = []shape{
 	{"login|auth|credential", alwaysSecret, regexp.MustCompile(`(?i:login|auth\w*|credentials?) ?=? ?\([^(),]+, *["']([^"']+)["']\)`)},
 	{"curl ", alwaysSecret, regexp.MustCompile(`\bcurl (?:.*? )??(?:-u ?|--user[ =])["']?[^\s:]*:([^\s"']+)`)},
 	{"-cli ", alwaysSecret, regexp.MustCompile(`\b(?:redis|valkey)-cli(?: .*?)? -a ["']?([^\s"']+)`)},
-	{" -p", alwaysSecret, regexp.MustCompile(`\b(?:mysql|mariadb)\w*(?: .*?)? -p["']?([^\s"']+)`)},
+	{" -p", alwaysSecret, regexp.MustCompile(`\b(?:mysql|mariadb)\w*(?: .*?)? -p["']?([^\s"']+)|\bsshpass -p ?["']?([^\s"']+)`)},
 	{"user ", alwaysSecret, regexp.MustCompile(`^user \S+ .*?>(\S+)`)}, // an ACL of Redis
 	{"identified ", alwaysSecret, regexp.MustCompile(`(?i:identified (?:with \w+ )?by) \\?["']([^"'\\]+)`)},
 	{"eyj", alwaysSecret, regexp.MustCompile(`\b(eyJ[\w-]{8,}\.[\w-]+\.[\w-]*)`)},
@@ -66,6 +66,9 @@ func Scan(text string, syntax Syntax) (found []Literal) {
 	for _, m := range privateKey.FindAllStringIndex(text, -1) {
 		found = append(found, Literal{text[m[0]:m[1]], m[0], alwaysSecret})
 	}
+	if syntax == Config {
+		found = append(found, separateValues(text)...)
+	}
 	offset := 0
 	for line := range strings.Lines(text) {
 		for _, l := range scanLine(strings.TrimRight(line, "\r\n"), syntax) {
@@ -78,6 +81,20 @@ func Scan(text string, syntax Syntax) (found []Literal) {
 	}
 	slices.SortStableFunc(found, func(a, b Literal) int { return cmp.Compare(a.start, b.start) })
 	return found
+}
+
+// separateValue matches a name whose value stands apart from it: in a block of YAML, or under a key "value" beside it.
+var separateValue = regexp.MustCompile(`([\w-]+)(?::[ \t]*[|>][-+]?\s*\n\s+(.*\S)|["']?\s*[,\n]\s*["']?value["']?\s*[:=]\s*["']?([^\s"',}]+))`)
+
+func separateValues(text string) (found []Literal) {
+	for _, match := range separateValue.FindAllStringSubmatchIndex(text, -1) {
+		l := firstGroup(text, match[2:]) // after the name
+		l.strength = strengthOf(text[match[2]:match[3]])
+		if l.strength > noCredential && l.strength.acceptsInText(l.Value) && !reference.MatchString(l.Value) && !noValue.MatchString(l.Value) {
+			found = append(found, l)
+		}
+	}
+	return slices.DeleteFunc(found, func(l Literal) bool { return strings.Contains(l.Value, Marker) })
 }
 
 func scanLine(line string, syntax Syntax) (found []Literal) {

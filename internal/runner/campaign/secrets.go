@@ -30,7 +30,7 @@ func (s storedCampaign) withSecrets(user Request) (runner.Campaign, error) {
 			errs = append(errs, fmt.Errorf("%w, or give it with --set %s=VALUE", err, source.Name))
 		case user.System == "": // another system has its own
 			errs = append(errs, fmt.Errorf("the credential %s is not stored, and the file or variable that had it has changed: "+
-				"restore that, or give it with --set %[1]s=VALUE", source.Name))
+				"restore that, or give its former value with --set %[1]s=VALUE", source.Name))
 		}
 		return value
 	}
@@ -39,7 +39,9 @@ func (s storedCampaign) withSecrets(user Request) (runner.Campaign, error) {
 	for _, source := range s.SecretSources {
 		c.Secrets[source.Name] = read(source, "")
 	}
-	inFiles := sync.OnceValue(func() secret.Values { return credentialsInFiles(c, s.descriptionPath(), user) })
+	inFiles := sync.OnceValue(func() secret.Values {
+		return credentialsInFiles(c, s.descriptionPath(), user).Refill(s.Written())
+	})
 	for _, isVar := range []bool{true, false} { // a Compose file may use the vars
 		values := secret.Values{}
 		for _, source := range s.CredentialSources {
@@ -85,7 +87,7 @@ func (s storedCampaign) isVar(name string) bool {
 func (s storedCampaign) descriptionPath() string { return filepath.Join(s.Folder, s.SystemFile) }
 
 // credentialsInFiles returns those that the files of a campaign have now. A file that is gone or invalid has none.
-func credentialsInFiles(c runner.Campaign, description string, user Request) secret.Values {
+func credentialsInFiles(c runner.Campaign, description string, user Request) secret.Credentials {
 	now := runner.Campaign{Set: c.Set}
 	if c.Definition != "" {
 		now.Selection, _ = catalog.SelectWith(description, secret.Values(c.Set).With(user.Set))
@@ -95,7 +97,7 @@ func credentialsInFiles(c runner.Campaign, description string, user Request) sec
 		paths = faultFilePaths(c)
 	}
 	now.FaultFiles, _ = catalog.ReadFaultFiles(paths)
-	return now.Credentials().ByName
+	return now.Credentials()
 }
 
 func faultFilePaths(c runner.Campaign) (paths []string) {

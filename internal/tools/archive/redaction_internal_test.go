@@ -70,7 +70,8 @@ func TestLinesThatMayHoldACredentialAreListed(t *testing.T) {
 port: 8080
 login: [ann, swordfish]
 secret: |
-  on the next line
+  the first line is redacted
+  but not the next one
 token: ${TOKEN}
 payments: zq81Lmv0PqA7zq81Lmv0PqA7
 # ann's password was hunter
@@ -83,7 +84,7 @@ port: 1
 	for _, s := range a.Entries[1].Suspects {
 		lines = append(lines, s.Line)
 	}
-	if !slices.Equal(lines, []int{3, 4, 5, 7, 8, 9, 10, 11}) {
+	if !slices.Equal(lines, []int{3, 4, 6, 8, 9, 10, 11, 12}) {
 		t.Errorf("got %+v", a.Entries[1].Suspects)
 	}
 }

@@ -132,6 +132,9 @@ func (r *Report) conclude() {
 		r.Summary = fmt.Sprintf("%d of %d crash points fail", r.Failed, r.Checked)
 	case len(r.Doubts) > 0:
 		r.Summary = r.Doubts[0]
+		if len(r.Refused) > 0 && !strings.Contains(r.Summary, r.Refused[0]) { // that may be the cause
+			r.Summary += "; " + refusedReason(r.Refused)
+		}
 	case r.Unjudged() > 0:
 		r.Summary = fmt.Sprintf("%d of %d crash points could not be judged", r.Unjudged(), r.Checked)
 	case hasOnlyKnown:
