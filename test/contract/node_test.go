@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -14,6 +15,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"chaosctl/test/freeport"
 )
@@ -138,6 +141,17 @@ func (n *node) kill() {
 func (n *node) signal(t testing.TB, sig syscall.Signal) {
 	t.Helper()
 	if err := n.process.Process.Signal(sig); err != nil {
+		t.Fatal(err)
+	}
+	if sig != syscall.SIGSTOP {
+		return
+	}
+	// The other threads of the server keep running until one of them has taken the signal.
+	err := error(unix.EINTR)
+	for errors.Is(err, unix.EINTR) {
+		err = unix.Waitid(unix.P_PID, n.process.Process.Pid, new(unix.Siginfo), unix.WSTOPPED|unix.WEXITED|unix.WNOWAIT, nil)
+	}
+	if err != nil {
 		t.Fatal(err)
 	}
 }
