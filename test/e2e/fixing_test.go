@@ -89,7 +89,8 @@ func TestReproducerOutlivesItsCampaign(t *testing.T) {
 		t.Errorf("the reproducer has a command, a secret or an absolute path:\n%s", text)
 	}
 	p.setBug("none")
-	if s := p.wantReplay(0, metrics.Fixed, "runs/bug"); s.Replay.Passed != 10 || !strings.Contains(s.Program, "store.py") {
+	p.run(t, currentUser(), "replay", "runs/bug").wantOneError(t, "--set password=")
+	if s := p.wantReplay(0, metrics.Fixed, "runs/bug", "--set", "password=hunter2"); s.Replay.Passed != 10 || !strings.Contains(s.Program, "store.py") {
 		t.Errorf("%+v with %s, want ten cycles of the edited script", s.Replay, s.Program)
 	}
 

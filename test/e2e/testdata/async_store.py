@@ -1,7 +1,7 @@
 import json, queue, sys, threading, urllib.request
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-port, folder, peers = int(sys.argv[1]), sys.argv[2], sys.argv[3].split(",")
+(host, port), folder, peers = sys.argv[1].split(":"), sys.argv[2], sys.argv[3].split(",")
 log = open(folder + "/log", "a+")
 log.seek(0)
 data = dict(json.loads(line) for line in log)  # a deleted key has the value null
@@ -37,4 +37,4 @@ def replicate():
                 pass  # the node is away
 
 threading.Thread(target=replicate, daemon=True).start()
-ThreadingHTTPServer(("", port), Handler).serve_forever()
+ThreadingHTTPServer((host, int(port)), Handler).serve_forever()
