@@ -69,7 +69,7 @@ func syncCommand() *cli.Command {
 		Flags: []cli.Flag{
 			&cli.StringFlag{
 				Name: "direction", Aliases: []string{"d"}, Value: string(transfer.SyncMerge),
-				Usage: "`DIRECTION`: pull and push overwrite this or the other database, and archive its newer memories; merge keeps the newer ones in both",
+				Usage: "`DIRECTION`: pull and push overwrite this or the other database; merge keeps the newer memories in both; all archive what they overwrite",
 			},
 			trustFlag(),
 			dryRunFlag(),

@@ -11,14 +11,14 @@ import (
 const KeyImportedFrom = "imported_from_agent_id"
 
 // IsOverwritten reports whether an import loses something of the existing memory with its title. It loses nothing if both are equal, or if the
-// imported one is a later version of the existing one.
+// imported one is later and only continues the content. A later time alone proves nothing: the other side may have changed only the
+// priority of an old text.
 func IsOverwritten(existing, imported Memory) bool {
 	hasSameLabels := slices.Equal(existing.Tags, imported.Tags) && bytes.Equal(withoutAuthors(existing.Metadata), withoutAuthors(imported.Metadata))
 	if CompareTimes(imported.UpdatedAt, existing.UpdatedAt) <= 0 {
 		return !hasSameLabels || existing.Content != imported.Content
 	}
-	isContinued := hasSameLabels && strings.HasPrefix(imported.Content, existing.Content)
-	return existing.ID != imported.ID && !isContinued
+	return !hasSameLabels || !strings.HasPrefix(imported.Content, existing.Content)
 }
 
 // withoutAuthors removes the keys that an import may change by itself.

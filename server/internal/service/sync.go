@@ -120,7 +120,7 @@ type mergedChange struct {
 }
 
 // mergeLegacy merges memories without replication state, and deletes others, in one transaction. It returns a result for
-// each memory and then for each deleted id. It can archive a memory that another one with its title overwrites.
+// each memory and then for each deleted id. It can archive the versions that it overwrites.
 func (s *Service) mergeLegacy(
 	ctx context.Context, memories []memory.Memory, deleted []string, archives bool,
 ) (merged []mergedChange, err error) {
@@ -141,7 +141,7 @@ func (s *Service) mergeLegacy(
 					s.clock.Observe(at) // so that later writes of this node are newer
 				}
 				result = mergedChange{id: now.ID, changed: err == nil && !memory.Equal(old, now), err: err}
-				if archives && result.changed && old.ID != "" && now.UpdatedAt == m.UpdatedAt && memory.IsOverwritten(old, m) {
+				if archives && result.changed && old.ID != "" && memory.IsOverwritten(old, now) {
 					if old, err = archiveOverwritten(tx, old, s.clock.Now()); err != nil {
 						return err
 					}

@@ -8,7 +8,7 @@ import (
 	"chaosctl/server/internal/transfer"
 )
 
-func TestImportArchivesNewerMemory(t *testing.T) {
+func TestImportArchivesOverwrittenMemory(t *testing.T) {
 	t.Parallel()
 	const before, now, after = "2024-01-01T00:00:00Z", "2024-01-02T00:00:00Z", "2024-01-03T00:00:00Z"
 	for name, test := range map[string]struct {
@@ -21,7 +21,10 @@ func TestImportArchivesNewerMemory(t *testing.T) {
 		"same time":               {"a", "other", now, `{}`, true},
 		"another memory":          {"b", "other", after, `{}`, true},
 		"equal but for its agent": {"a", "text", now, `{"agent_id":"bob","imported_from_agent_id":"ann"}`, false},
-		"later version":           {"a", "other", after, `{}`, false},
+		"later version":           {"a", "other", after, `{}`, true},
+		"later metadata":          {"a", "text", after, `{"k":1}`, true},
+		"later and equal":         {"a", "text", after, `{}`, false},
+		"later and continued":     {"a", "text and more", after, `{}`, false},
 		"continued":               {"b", "text and more", after, `{}`, false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -73,6 +76,30 @@ func TestMergeArchivesOtherMemoryWithTheTitle(t *testing.T) {
 		there, _ := remote.ListArchive(t.Context(), nil, 10, 0)
 		if err != nil || len(here) != 1 || here[0].Content != "older" || len(there) != 0 {
 			t.Fatalf("archives %+v and %+v, %v", here, there, err)
+		}
+	}
+}
+
+// TestSyncArchivesUnseenEdit edits the content on one side, and then changes only the priority on the other.
+func TestSyncArchivesUnseenEdit(t *testing.T) {
+	t.Parallel()
+	for _, direction := range []transfer.SyncDirection{transfer.SyncMerge, transfer.SyncPull} {
+		local, remote := openDatabase(t), openDatabase(t)
+		base := exportText(t, []memory.Memory{newMemory("a", "base", monday)})
+		importText(t, local, base)
+		importText(t, remote, base)
+		if _, err := local.Update(t.Context(), "a", memory.Patch{Content: new("edit")}, "bob"); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := remote.Update(t.Context(), "a", memory.Patch{Priority: new(int32(9))}, "bob"); err != nil {
+			t.Fatal(err)
+		}
+		for _, reported := range []int{1, 0} {
+			result, err := transfer.Sync(t.Context(), local, remote, transfer.SyncOptions{AgentID: "bob", Direction: direction})
+			archive, _ := local.ListArchive(t.Context(), nil, 10, 0)
+			if err != nil || len(result.Archived) != reported || len(archive) != 1 || archive[0].Content != "edit" {
+				t.Fatalf("%s: archive %+v, result %+v, %v", direction, archive, result, err)
+			}
 		}
 	}
 }

@@ -91,7 +91,7 @@ func TestSync(t *testing.T) {
 			if result.Pulled != want.result.Pulled || result.Pushed != want.result.Pushed || result.Refused != nil || err != nil {
 				t.Errorf("got %+v, %v, want %+v", result, err, want.result)
 			}
-			if isOverwriting := direction != transfer.SyncMerge; (len(result.Archived) == 1) != isOverwriting {
+			if len(result.Archived) != 2 { // one version each of a and b
 				t.Errorf("archived: %+v", result.Archived)
 			}
 			if diff := cmp.Diff([]map[string]string{want.local, want.remote}, []map[string]string{contents(t, local), contents(t, remote)}); diff != "" {
