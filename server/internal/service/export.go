@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -37,6 +38,13 @@ func (s *Service) Export(ctx context.Context) (*Export, error) {
 		return nil, fmt.Errorf("export: %w", err)
 	}
 	return &Export{At: now, service: s, ids: ids, exported: make(map[string]bool, len(ids))}, nil
+}
+
+// FollowIDs keeps memories in the export that have got another ID since its start. The map has the new IDs by the former ones.
+func (e *Export) FollowIDs(newIDs map[string]string) {
+	for i, id := range e.ids {
+		e.ids[i] = cmp.Or(newIDs[id], id)
+	}
 }
 
 // EachMemory calls yield for each memory, by created_at, until it returns an error.

@@ -114,6 +114,7 @@ func (s *Service) applyPush(ctx context.Context, r PushRequest, result *PushResu
 // mergedChange is the result of merging a memory or a deletion.
 type mergedChange struct {
 	id       string // here
+	formerID string // of the memory that had the title before, if any
 	changed  bool
 	err      error           // why it was refused, or nil
 	archived []memory.Memory // the memory that it has overwritten, if any
@@ -140,7 +141,7 @@ func (s *Service) mergeLegacy(
 				if at, err := memory.ParseTime(m.UpdatedAt); err == nil {
 					s.clock.Observe(at) // so that later writes of this node are newer
 				}
-				result = mergedChange{id: now.ID, changed: err == nil && !memory.Equal(old, now), err: err}
+				result = mergedChange{id: now.ID, formerID: old.ID, changed: err == nil && !memory.Equal(old, now), err: err}
 				if archives && result.changed && old.ID != "" && memory.IsOverwritten(old, now) {
 					if old, err = archiveOverwritten(tx, old, s.clock.Now()); err != nil {
 						return err
@@ -214,15 +215,23 @@ func (s *Service) MergeLegacy(ctx context.Context, memories []memory.Memory) (ch
 var ErrDeleted = store.ErrDeleted
 
 // MergeMemories merges memories of another database in one transaction. The newer version of a memory wins, and memories
-// that were deleted here stay deleted. Their error is ErrDeleted. The result has only Errors and Archived.
+// that were deleted here stay deleted. Their error is ErrDeleted. The result has only Errors, Archived and MergedIDs.
+// Two memories with one title get one ID, so MergedIDs may also have the former ID of a memory here.
 func (s *Service) MergeMemories(ctx context.Context, memories []memory.Memory) (result ImportResult, err error) {
 	merged, err := s.mergeLegacy(ctx, memories, nil, true)
 	if err != nil {
 		return result, fmt.Errorf("merge %d memories: %w", len(memories), err)
 	}
-	for _, m := range merged {
+	result.MergedIDs = map[string]string{}
+	for i, m := range merged {
 		if m.err != nil {
 			result.Errors = append(result.Errors, &BatchError{m.id, m.err})
+			continue
+		}
+		for _, id := range []string{memories[i].ID, m.formerID} {
+			if id != "" && id != m.id {
+				result.MergedIDs[id] = m.id
+			}
 		}
 		result.Archived = append(result.Archived, m.archived...)
 	}

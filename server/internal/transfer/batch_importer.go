@@ -40,13 +40,18 @@ func (b *batchImporter) flush(ctx context.Context) error {
 		return err
 	}
 	b.batch = b.batch[:0]
+	b.record(result)
+	return nil
+}
+
+// record adds the result of a batch to those of the earlier ones.
+func (b *batchImporter) record(result service.ImportResult) {
 	b.imported += result.Count
 	b.report.add(Report{Refused: result.Errors, Archived: result.Archived})
 	if b.mergedIDs == nil {
 		b.mergedIDs = map[string]string{}
 	}
 	maps.Copy(b.mergedIDs, result.MergedIDs)
-	return nil
 }
 
 // finish imports the last batch and the links.

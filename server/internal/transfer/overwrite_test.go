@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"chaosctl/server/internal/memory"
+	"chaosctl/server/internal/service"
 	"chaosctl/server/internal/transfer"
 )
 
@@ -99,6 +100,31 @@ func TestSyncArchivesUnseenEdit(t *testing.T) {
 			archive, _ := local.ListArchive(t.Context(), nil, 10, 0)
 			if err != nil || len(result.Archived) != reported || len(archive) != 1 || archive[0].Content != "edit" {
 				t.Fatalf("%s: archive %+v, result %+v, %v", direction, archive, result, err)
+			}
+		}
+	}
+}
+
+// TestMergeUnitesLinksOfOneTitle merges two memories with one title. The id of the older one stays, on whichever side that is.
+func TestMergeUnitesLinksOfOneTitle(t *testing.T) {
+	t.Parallel()
+	openLinked := func(id, at string) *service.Service {
+		db, m, target := openDatabase(t), newMemory(id, id, at), newMemory("target-of-"+id, "text", at)
+		m.Title = "title of both"
+		m.CreatedAt = at
+		importText(t, db, exportText(t, []memory.Memory{m, target}, memory.Link{SourceID: id, TargetID: target.ID, Relation: "supersedes"}))
+		return db
+	}
+	for local, name := range []string{"local is older", "local is newer"} {
+		sides := []*service.Service{openLinked("older", monday), openLinked("newer", friday)}
+		result, err := transfer.Sync(t.Context(), sides[local], sides[1-local], transfer.SyncOptions{AgentID: "bob", Direction: transfer.SyncMerge})
+		if err != nil || result.Refused != nil || result.Pushed != 2 {
+			t.Errorf("%s: %+v, %v", name, result, err)
+		}
+		for _, db := range sides {
+			links, err := db.Links(t.Context(), "older")
+			if got := contents(t, db); err != nil || len(links) != 2 || got["both"] != "newer" {
+				t.Errorf("%s: contents %v, links %+v, %v", name, got, links, err)
 			}
 		}
 	}

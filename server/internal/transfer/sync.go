@@ -64,6 +64,7 @@ func Sync(ctx context.Context, local, remote *service.Service, o SyncOptions) (r
 		if err != nil {
 			return result, fmt.Errorf("pull: %w", err)
 		}
+		fromLocal.FollowIDs(w.importer.mergedIDs)
 	}
 	if o.Direction != SyncPull {
 		w := syncWriter{importer: batchImporter{to: remote, agentID: o.AgentID}, onlyNewer: onlyNewer}
@@ -140,7 +141,7 @@ func (w *syncWriter) flush(ctx context.Context) error {
 	}
 	result, err := w.importer.to.MergeMemories(ctx, w.newer)
 	w.newer = w.newer[:0]
-	w.importer.report.add(Report{Refused: result.Errors, Archived: result.Archived})
+	w.importer.record(result)
 	return err
 }
 
