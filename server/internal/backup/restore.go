@@ -221,10 +221,23 @@ func copyVerified(ctx context.Context, from, to string, manifest *Manifest) (err
 		return nil
 	}
 	if sum := hex.EncodeToString(hash.Sum(nil)); !strings.EqualFold(sum, manifest.SHA256) {
-		return fmt.Errorf("sha256 mismatch — manifest says %s, snapshot is %s", manifest.SHA256, sum)
+		if !wasOnlyOpened(to, manifest) {
+			return fmt.Errorf("sha256 mismatch — manifest says %s, snapshot is %s: it is damaged, or a command has used it as a database "+
+				"and changed it; pass --skip-verify to restore it as it is", manifest.SHA256, sum)
+		}
 	}
 	if size != manifest.Bytes {
 		return fmt.Errorf("size mismatch — manifest says %d bytes, snapshot has %d", manifest.Bytes, size)
 	}
 	return nil
+}
+
+// wasOnlyOpened reports whether the copy of a snapshot matches its manifest except for the switch to WAL mode, which even a
+// reading command makes. It undoes that switch in the copy.
+func wasOnlyOpened(copied string, manifest *Manifest) bool {
+	if sqlite.UndoWALSwitch(copied) != nil {
+		return false
+	}
+	sum, _, err := digest(copied)
+	return err == nil && strings.EqualFold(sum, manifest.SHA256)
 }

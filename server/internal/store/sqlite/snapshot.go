@@ -3,8 +3,10 @@ package sqlite
 import (
 	"cmp"
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -47,6 +49,32 @@ func Snapshot(ctx context.Context, path, dest string) error {
 		return fmt.Errorf("checking the copy of the database %s: %w", path, err)
 	}
 	return nil
+}
+
+// UndoWALSwitch restores the header of a snapshot that Open has switched to WAL mode. Nothing else may use the file.
+// The offsets are those of https://www.sqlite.org/fileformat.html#the_database_header.
+func UndoWALSwitch(path string) (err error) {
+	const (
+		headerSize                     = 100
+		writeVersion, readVersion      = 18, 19
+		changeCounter, versionValidFor = 24, 92
+		journalFormat, walFormat       = 1, 2
+	)
+	file, err := os.OpenFile(path, os.O_RDWR, 0) //nolint:gosec // the caller chooses the file
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, file.Close()) }()
+	header, err := io.ReadAll(io.LimitReader(file, headerSize))
+	if err != nil || len(header) < headerSize || header[writeVersion] != walFormat || header[readVersion] != walFormat {
+		return err
+	}
+	header[writeVersion], header[readVersion] = journalFormat, journalFormat
+	for _, counter := range [][]byte{header[changeCounter:], header[versionValidFor:]} { // the switch is one transaction
+		binary.BigEndian.PutUint32(counter, binary.BigEndian.Uint32(counter)-1)
+	}
+	_, err = file.WriteAt(header, 0)
+	return err
 }
 
 // OpenError reports that a database could not be opened.
