@@ -37,10 +37,11 @@ type fileConfig struct {
 		MidExtend   *int64
 	}
 
-	path        string
-	loadError   error     // why the file, or a value in it, is ignored
-	apiKeyError error     // set if what is ignored may contain an API key
-	unknown     []setting // in the order of the file
+	path           string
+	loadError      error     // why the file, or a value in it, is ignored
+	apiKeyError    error     // set if what is ignored may contain an API key
+	unknown        []setting // in the order of the file
+	encryptionLine int       // of a file that is not TOML; see findEncryptionLine
 }
 
 const (
@@ -76,6 +77,7 @@ func loadConfig(stderr io.Writer) fileConfig {
 	if err != nil {
 		fmt.Fprintf(stderr, "ai-memory: config %s is ignored: %v\n", path, err)
 		c.loadError = err
+		c.encryptionLine = findEncryptionLine(text)
 		if readErr != nil || strings.Contains(text, "api_key") {
 			c.apiKeyError = fmt.Errorf("%s may contain an api_key but cannot be read: %w", path, err)
 		}

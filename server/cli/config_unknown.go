@@ -45,12 +45,6 @@ func (s setting) namesCredential() bool {
 	return slices.Contains([]string{"key", "keys", "keyapi", "token", "secret", "password"}, name)
 }
 
-// asksForEncryption reports whether the name is one that other programs use to encrypt a database.
-func (s setting) asksForEncryption() bool {
-	name := lowerAlphanumerics(strings.Join(s.key, ""))
-	return slices.ContainsFunc([]string{"passphrase", "encrypt", "cipher"}, func(word string) bool { return strings.Contains(name, word) })
-}
-
 func lowerAlphanumerics(name string) string {
 	return strings.Map(func(c rune) rune {
 		if !unicode.IsLetter(c) && !unicode.IsDigit(c) {

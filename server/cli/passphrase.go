@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -28,16 +29,35 @@ func refusePassphrase(c *cli.Context) error {
 		}
 		return encryptionError("--" + passphraseFlag)
 	}
-	if os.Getenv(passphraseVariable) != "" {
-		return encryptionError("the variable " + passphraseVariable)
+	for _, name := range []string{passphraseVariable, passphraseVariable + "_FILE"} {
+		if os.Getenv(name) != "" {
+			return encryptionError("the variable " + name)
+		}
 	}
 	file := loadConfig(io.Discard) // the command reports on the file
+	if file.encryptionLine > 0 {
+		return encryptionError(fmt.Sprintf("the setting in line %d from the invalid file %s", file.encryptionLine, file.path))
+	}
 	for _, s := range file.unknown {
-		if s.asksForEncryption() {
+		if mentionsEncryption(s.key.String()) {
 			return encryptionError(fmt.Sprintf("the setting %q from %s", s.key, file.path))
 		}
 	}
 	return nil
+}
+
+// mentionsEncryption reports whether a text has a word that other programs use in settings that encrypt a database.
+func mentionsEncryption(text string) bool {
+	text = lowerAlphanumerics(text)
+	return slices.ContainsFunc([]string{"passphrase", "encrypt", "cipher"}, func(word string) bool { return strings.Contains(text, word) })
+}
+
+// findEncryptionLine returns the number of the first line that mentions encryption outside a comment, or 0.
+func findEncryptionLine(config string) int {
+	return 1 + slices.IndexFunc(strings.Split(config, "\n"), func(line string) bool {
+		code, _, _ := strings.Cut(line, "#")
+		return mentionsEncryption(code)
+	})
 }
 
 func encryptionError(setting string) error {

@@ -17,10 +17,12 @@ func TestPassphraseIsRefused(t *testing.T) {
 		config    string
 		env, args []string
 	}{
-		"flag":     {args: []string{"--db-passphrase-file", file}},
-		"variable": {env: []string{"AI_MEMORY_DB_PASSPHRASE=swordfish"}},
-		"setting":  {config: `db_passphrase = "swordfish"`},
-		"table":    {config: "[encryption]\nkey = \"swordfish\""},
+		"flag":          {args: []string{"--db-passphrase-file", file}},
+		"variable":      {env: []string{"AI_MEMORY_DB_PASSPHRASE=swordfish"}},
+		"setting":       {config: `db_passphrase = "swordfish"`},
+		"file variable": {env: []string{"AI_MEMORY_DB_PASSPHRASE_FILE=" + file}},
+		"invalid file":  {config: "db_passphrase = swordfish"},
+		"table":         {config: "[encryption]\nkey = \"swordfish\""},
 	} {
 		for _, args := range [][]string{{"store", "-T", "t", "-c", "c"}, {"serve", "--port", "0"}, {"mcp"}} {
 			db := filepath.Join(t.TempDir(), "m.db")
