@@ -82,6 +82,19 @@ func closeStore(s store.Store, database string) error {
 	return nil
 }
 
+// CheckSyncSource refuses a missing source of a pull or push, because an empty database would hide a mistyped name.
+// Call it before Open, which creates the local file.
+func CheckSyncSource(local, remote string, direction transfer.SyncDirection) error {
+	source := remote
+	if direction == transfer.SyncPush {
+		source = local
+	}
+	if direction != transfer.SyncMerge && store.IsMissingFile(source) {
+		return fmt.Errorf("there is no database %s to %s from: check its name", source, direction)
+	}
+	return nil
+}
+
 // SyncFile syncs this database with another one. It creates a missing file. Servers may use both files.
 func (d *Database) SyncFile(ctx context.Context, path string, o transfer.SyncOptions) (result transfer.SyncResult, err error) {
 	err = d.withRemote(ctx, path, o.Direction, func(remote *Database) error {

@@ -3,10 +3,12 @@ package cli
 import (
 	"cmp"
 	"fmt"
+	"io"
 	"strings"
 
 	"github.com/urfave/cli/v2"
 
+	"chaosctl/server"
 	"chaosctl/server/internal/memory"
 	"chaosctl/server/internal/transfer"
 )
@@ -82,6 +84,10 @@ func syncFile(c *cli.Context) error {
 	path := c.Args().First()
 	options := transfer.SyncOptions{Direction: transfer.SyncDirection(c.String("direction")), TrustSource: c.Bool("trust-source")}
 	if err := options.Direction.Validate(); err != nil {
+		return err
+	}
+	local := databasePath(c, loadConfig(io.Discard)) // withDatabase reports on the file
+	if err := server.CheckSyncSource(local, path, options.Direction); err != nil {
 		return err
 	}
 	return withDatabase(c, func(db session) error {

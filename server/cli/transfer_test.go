@@ -193,3 +193,15 @@ func TestLongConversation(t *testing.T) {
 		}
 	}
 }
+
+func TestSyncRefusesMissingSource(t *testing.T) {
+	t.Parallel()
+	d := newTestDir(t)
+	const pull = "Error: there is no database typo.db to pull from: check its name"
+	d.expectError(t, 1, pull, "sync", "typo.db", "-d", "pull")
+	d.expectError(t, 1, pull, "sync", "typo.db", "-d", "pull", "--dry-run")
+	d.expectError(t, 1, "Error: there is no database typo.db to push from: check its name", "--db", "typo.db", "sync", "r.db", "-d", "push")
+	if files, err := filepath.Glob(filepath.Join(d.path, "*.db")); len(files) > 0 || err != nil {
+		t.Errorf("created %q, %v", files, err)
+	}
+}

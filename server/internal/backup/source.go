@@ -1,21 +1,19 @@
 package backup
 
 import (
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"chaosctl/server/internal/store"
 	"chaosctl/server/internal/store/sqlite"
 )
 
 // checkSource refuses a database that does not exist. SQLite would create it, and its snapshot would hide the mistake.
 func checkSource(path string) error {
-	info, err := os.Stat(path)
-	if errors.Is(err, fs.ErrNotExist) || err == nil && info.Size() == 0 {
+	if store.IsMissingFile(path) {
 		return fmt.Errorf("there is no database %s: name it with --db or AI_MEMORY_DB", absolute(path))
 	}
 	return nil // SQLite reports other problems

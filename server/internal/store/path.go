@@ -1,6 +1,9 @@
 package store
 
 import (
+	"errors"
+	"io/fs"
+	"os"
 	"slices"
 	"strings"
 )
@@ -23,4 +26,10 @@ func IsPath(database string) bool {
 		}
 	}
 	return true
+}
+
+// IsMissingFile reports whether the name of a database is a path without a database, so that opening it would create one.
+func IsMissingFile(database string) bool {
+	info, err := os.Stat(database)
+	return IsPath(database) && (errors.Is(err, fs.ErrNotExist) || err == nil && info.Size() == 0)
 }
