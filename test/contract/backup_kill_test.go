@@ -141,9 +141,9 @@ func TestKilledRestore(t *testing.T) {
 	t.Parallel()
 	source := newSeededNode(t, 200)
 	to := filepath.Join(t.TempDir(), "bk")
-	source.runJSON(t, "backup", "--to", to)
+	name := source.runJSON(t, "backup", "--to", to)["snapshot"].(string)
 	snapshot := serveAndRead(t, source.db, "old")
-	restore := []string{"restore", "--from", to}
+	restore := []string{"restore", "--from", filepath.Join(to, name)}
 	k := newCommandKiller(t, func() { source.runJSON(t, restore...) })
 	replaced := 0
 	for trial := range countFromEnv(t, "CHAOSCTL_RESTORE_KILLS", 15) {

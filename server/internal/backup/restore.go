@@ -175,27 +175,40 @@ func copyBytes(ctx context.Context, to io.Writer, from io.Reader) (size int64, e
 }
 
 // copyPermissions gives the new database the mode and the owner of the old one, because the server may run
-// as another user.
+// as another user. If there is no old one, root gives it to the owner of the folder.
 func copyPermissions(oldPath, newPath string) error {
 	old, err := os.Stat(oldPath)
-	if errors.Is(err, fs.ErrNotExist) {
+	switch {
+	case errors.Is(err, fs.ErrNotExist) && os.Geteuid() == 0:
+		return copyOwner(filepath.Dir(oldPath), newPath)
+	case errors.Is(err, fs.ErrNotExist):
 		return nil
-	}
-	if err != nil {
+	case err != nil:
 		return err
 	}
-	current, err := os.Stat(newPath)
-	if err != nil {
+	if err := copyOwner(oldPath, newPath); err != nil {
 		return err
-	}
-	want, wantOK := old.Sys().(*syscall.Stat_t)
-	have, haveOK := current.Sys().(*syscall.Stat_t)
-	if wantOK && haveOK && (want.Uid != have.Uid || want.Gid != have.Gid) {
-		if err := os.Chown(newPath, int(want.Uid), int(want.Gid)); err != nil {
-			return fmt.Errorf("the database %s belongs to user %d, group %d: restore as that user: %w", oldPath, want.Uid, want.Gid, err)
-		}
 	}
 	return os.Chmod(newPath, old.Mode().Perm())
+}
+
+func copyOwner(from, to string) error {
+	model, err := os.Stat(from)
+	if err != nil {
+		return err
+	}
+	current, err := os.Stat(to)
+	if err != nil {
+		return err
+	}
+	want, wantOK := model.Sys().(*syscall.Stat_t)
+	have, haveOK := current.Sys().(*syscall.Stat_t)
+	if wantOK && haveOK && (want.Uid != have.Uid || want.Gid != have.Gid) {
+		if err := os.Chown(to, int(want.Uid), int(want.Gid)); err != nil {
+			return fmt.Errorf("%s belongs to user %d, group %d: restore as that user: %w", from, want.Uid, want.Gid, err)
+		}
+	}
+	return nil
 }
 
 func copyVerified(ctx context.Context, from, to string, manifest *Manifest) (err error) {

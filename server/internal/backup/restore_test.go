@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -65,7 +66,7 @@ func TestRestore(t *testing.T) {
 	if info, err := os.Stat(other); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("mode of the new file: %v %v, want 600", info.Mode(), err)
 	}
-	if r := restore(t, to, other, false); r.PreviousPath != other+".pre-restore-2026-03-01T120000Z.db" {
+	if r := restore(t, made.SnapshotPath, other, false); r.PreviousPath != other+".pre-restore-2026-03-01T120000Z.db" {
 		t.Errorf("previous path for a name without extension: %s", r.PreviousPath)
 	}
 	// Restoring the previous database undoes a restore.
@@ -210,10 +211,10 @@ func TestRestoreAfterKilledWriter(t *testing.T) {
 	t.Parallel()
 	source, to := filepath.Join(t.TempDir(), "s.db"), t.TempDir()
 	writeDB(t, source, "from the snapshot")
-	snapshot(t, source, to)
+	made := snapshot(t, source, to)
 
 	db := newCrashedDB(t, "acknowledged", "also")
-	r := restore(t, to, db, false)
+	r := restore(t, made.SnapshotPath, db, false)
 	if diff := cmp.Diff([]string{"m.db", "m.pre-restore-2026-03-01T120000Z.db"}, fileNames(t, filepath.Dir(db))); diff != "" {
 		t.Errorf("files (-want +got):\n%s", diff)
 	}
@@ -230,7 +231,7 @@ func TestRestoreOverDamagedFile(t *testing.T) {
 	t.Parallel()
 	source, to := filepath.Join(t.TempDir(), "s.db"), t.TempDir()
 	writeDB(t, source, "from the snapshot")
-	snapshot(t, source, to)
+	made := snapshot(t, source, to)
 	db := newCrashedDB(t, "acknowledged")
 	log, err := os.ReadFile(db + "-wal")
 	if err != nil {
@@ -245,7 +246,7 @@ func TestRestoreOverDamagedFile(t *testing.T) {
 		if err := errors.Join(os.WriteFile(db, []byte(test.data), 0o600), os.WriteFile(db+"-wal", []byte(test.log), 0o600)); err != nil {
 			t.Fatal(err)
 		}
-		r := restore(t, to, db, false)
+		r := restore(t, made.SnapshotPath, db, false)
 		if diff := cmp.Diff([]string{"from the snapshot"}, titles(t, db)); diff != "" {
 			t.Errorf("restored (-want +got):\n%s", diff)
 		}
@@ -337,5 +338,23 @@ func TestRestoreThroughLink(t *testing.T) {
 	}
 	if _, err := backup.Restore(t.Context(), backup.RestoreOptions{From: to, DB: link}); err == nil {
 		t.Error("restored through a broken link")
+	}
+}
+
+func TestRestoreByRootGetsOwnerOfFolder(t *testing.T) {
+	t.Parallel()
+	const owner = 65534
+	dir := t.TempDir()
+	if err := os.Chown(dir, owner, owner); err != nil {
+		t.Skip("needs root:", err)
+	}
+	source, db := filepath.Join(t.TempDir(), "s.db"), filepath.Join(dir, "m.db")
+	writeDB(t, source, "one")
+	restore(t, snapshot(t, source, t.TempDir()).SnapshotPath, db, false)
+	for _, name := range fileNames(t, dir) {
+		var stat syscall.Stat_t
+		if err := syscall.Stat(filepath.Join(dir, name), &stat); err != nil || stat.Uid != owner || stat.Gid != owner {
+			t.Errorf("%s belongs to %d:%d, %v", name, stat.Uid, stat.Gid, err)
+		}
 	}
 }

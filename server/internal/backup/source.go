@@ -56,8 +56,8 @@ func isSamePath(a, b string) bool {
 	return absolute(a) == absolute(b) || errA == nil && errB == nil && os.SameFile(infoA, infoB)
 }
 
-// newestOf returns the newest of some snapshots that has the path of a database. If none has, they must all be of one other path.
-// A snapshot without a manifest may be of any database.
+// newestOf returns the newest of some snapshots that has the path of a database. If none has, the database must be missing, and
+// they must all be of one other path. A snapshot without a manifest may be of any database.
 func newestOf(db, dir string, names []string) (string, error) {
 	var paths []string
 	for _, name := range names {
@@ -72,6 +72,10 @@ func newestOf(db, dir string, names []string) (string, error) {
 	if len(paths) > 1 {
 		return "", fmt.Errorf("%s has no snapshot of %s, but of several other databases (%s): name a snapshot with --from",
 			dir, db, strings.Join(paths, ", "))
+	}
+	if !store.IsMissingFile(db) {
+		return "", fmt.Errorf("%s has no snapshot of %s, only of %s: to replace the database nevertheless, name a snapshot, as in --from %s",
+			dir, db, paths[0], join(dir, names[0]))
 	}
 	return join(dir, names[0]), nil
 }

@@ -99,3 +99,19 @@ func TestRestoreFromSharedFolder(t *testing.T) {
 		t.Errorf("restoring a third database: %v", err)
 	}
 }
+
+func TestRestoreFromFolderOfAnotherDatabase(t *testing.T) {
+	t.Parallel()
+	dir, to := t.TempDir(), t.TempDir()
+	a, b := filepath.Join(dir, "a.db"), filepath.Join(dir, "b.db")
+	writeDB(t, a, "of a")
+	writeDB(t, b, "of b")
+	other := snapshot(t, b, to)
+	_, err := backup.Restore(t.Context(), backup.RestoreOptions{From: to, DB: a})
+	if err == nil || !strings.Contains(err.Error(), "--from "+other.SnapshotPath) {
+		t.Errorf("got %v, want the advice to name the snapshot", err)
+	}
+	if diff := cmp.Diff([]string{"of a"}, titles(t, a)); diff != "" {
+		t.Errorf("database (-want +got):\n%s", diff)
+	}
+}
