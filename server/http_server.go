@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"chaosctl/internal/sys/owner"
 	"chaosctl/server/internal/access"
 	"chaosctl/server/internal/httpapi"
 )
@@ -47,7 +48,7 @@ func (c Config) serveHTTP(ctx context.Context, listener net.Listener, credential
 			}
 			handler.ServeHTTP(w, r)
 		}),
-		ConnContext:       access.WithConnection,
+		ConnContext:       owner.WithConn,
 		ConnState:         connections.track,
 		Protocols:         protocols,
 		TLSConfig:         tlsConfig,

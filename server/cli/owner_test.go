@@ -1,41 +1,27 @@
 package cli_test
 
 import (
-	"context"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
-	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 
-	"golang.org/x/sys/unix"
-
 	"chaosctl/test/freeport"
+	"chaosctl/test/needs"
+	"chaosctl/test/otheruser"
 )
 
 // statusForOtherUser sends a request from a socket of another user.
 func statusForOtherUser(t *testing.T, method, url, key string) (status int, body string) {
 	t.Helper()
-	const otherUser = 4711
-	dial := func(_ context.Context, network, address string) (net.Conn, error) {
-		runtime.LockOSThread() // a socket belongs to the file system user of its thread
-		defer runtime.UnlockOSThread()
-		if err := unix.Setfsuid(otherUser); err != nil {
-			return nil, err
-		}
-		defer unix.Setfsuid(0) //nolint:errcheck // the call reports no errors
-		return net.Dial(network, address)
-	}
 	request, err := http.NewRequestWithContext(t.Context(), method, url, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	request.Header.Set("X-API-Key", key)
-	response, err := (&http.Transport{DialContext: dial, DisableKeepAlives: true}).RoundTrip(request)
+	response, err := otheruser.Client().Do(request)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -46,9 +32,7 @@ func statusForOtherUser(t *testing.T, method, url, key string) (status int, body
 
 func TestOnlyOwnerWithoutKey(t *testing.T) {
 	t.Parallel()
-	if os.Geteuid() != 0 {
-		t.Skip("only root can act as another user")
-	}
+	needs.Root(t)
 	for _, host := range []string{"127.0.0.1", "0.0.0.0"} {
 		p := startServer(t, freeport.New(t), filepath.Join(t.TempDir(), "m.db"), "--host", host)
 		if status := p.create("own"); status != http.StatusCreated {

@@ -1,6 +1,7 @@
 package access_test
 
 import (
+	"context"
 	"log/slog"
 	"net"
 	"net/http"
@@ -8,6 +9,7 @@ import (
 	"net/netip"
 	"testing"
 
+	"chaosctl/internal/sys/owner"
 	"chaosctl/server/internal/access"
 )
 
@@ -72,7 +74,9 @@ func TestAuthorizeSender(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r := httptest.NewRequestWithContext(access.WithConnection(t.Context(), test.conn), http.MethodGet, "/api/v1/cluster/stream", nil)
+		ctx := context.WithValue(owner.WithConn(t.Context(), test.conn), http.LocalAddrContextKey, test.conn.LocalAddr())
+		r := httptest.NewRequestWithContext(ctx, http.MethodGet, "/api/v1/cluster/stream", nil)
+		r.RemoteAddr = test.conn.RemoteAddr().String()
 		r.Header.Set("X-API-Key", test.key)
 		r.Header.Set("X-Forwarded-For", "127.0.0.1")
 		if err := credentials.AuthorizeSender(r); (err == nil) != test.want {

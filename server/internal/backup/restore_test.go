@@ -12,6 +12,7 @@ import (
 
 	"chaosctl/server/internal/backup"
 	"chaosctl/server/internal/store/sqlite"
+	"chaosctl/test/needs"
 )
 
 func restore(t *testing.T, from, db string, skipVerify bool) backup.RestoreResult {
@@ -343,10 +344,11 @@ func TestRestoreThroughLink(t *testing.T) {
 
 func TestRestoreByRootGetsOwnerOfFolder(t *testing.T) {
 	t.Parallel()
+	needs.Root(t)
 	const owner = 65534
 	dir := t.TempDir()
 	if err := os.Chown(dir, owner, owner); err != nil {
-		t.Skip("needs root:", err)
+		t.Fatal(err)
 	}
 	source, db := filepath.Join(t.TempDir(), "s.db"), filepath.Join(dir, "m.db")
 	writeDB(t, source, "one")
