@@ -7,6 +7,7 @@ import (
 	"os"
 	"strings"
 
+	"golang.org/x/net/dns/dnsmessage"
 	"golang.org/x/sys/unix"
 )
 
@@ -29,46 +30,32 @@ func startNameServer(refuse func(name string)) (*nameServer, error) {
 	return s, nil
 }
 
-// From RFC 1035, section 4.1.1.
-const (
-	dnsHeaderSize = 12
-	dnsMaxSize    = 512
-	dnsFlags      = 2
-	dnsIsResponse = 0x80
-	dnsCode       = 3
-	dnsRefused    = 5
-)
+// maxQuery is the size in bytes of the largest query without extensions (RFC 1035).
+const maxQuery = 512
 
 func (s *nameServer) serve(refuse func(name string)) {
 	defer close(s.ended)
 	ownName, _ := os.Hostname() // Java and git ask for it, and need no answer
-	message := make([]byte, dnsMaxSize)
+	datagram := make([]byte, maxQuery)
 	for {
-		size, client, err := s.socket.ReadFromUDPAddrPort(message)
+		size, client, err := s.socket.ReadFromUDPAddrPort(datagram)
 		if err != nil {
 			return
 		}
-		if size <= dnsHeaderSize {
+		var message dnsmessage.Message
+		if message.Unpack(datagram[:size]) != nil || len(message.Questions) == 0 {
 			continue
 		}
-		name := questionOf(message[dnsHeaderSize:size])
+		name := strings.TrimSuffix(message.Questions[0].Name.String(), ".")
 		if !isInDomain(name, ownName) && !strings.HasSuffix(name, ".arpa") {
 			refuse(name)
 		}
-		message[dnsFlags] |= dnsIsResponse
-		message[dnsCode] = dnsRefused
-		_, _ = s.socket.WriteToUDPAddrPort(message[:size], client) // the client may have ended
+		message.Response = true
+		message.RCode = dnsmessage.RCodeRefused
+		if response, err := message.Pack(); err == nil {
+			_, _ = s.socket.WriteToUDPAddrPort(response, client) // the client may have ended
+		}
 	}
-}
-
-func questionOf(labels []byte) string {
-	var parts []string
-	for len(labels) > 0 && labels[0] > 0 && int(labels[0]) < len(labels) {
-		end := 1 + int(labels[0])
-		parts = append(parts, string(labels[1:end]))
-		labels = labels[end:]
-	}
-	return strings.Join(parts, ".")
 }
 
 // isInDomain reports whether a query asks for a name, to which the resolver may have added a search domain.
