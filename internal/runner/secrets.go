@@ -116,21 +116,15 @@ func (c *Campaign) ReadSources(service system.Kind) error {
 		case err != nil:
 			errs = append(errs, err)
 		case s.Secret:
-			c.Secrets, c.SecretSources = withEntry(c.Secrets, s.Name, value), append(c.SecretSources, sourceOf(s))
+			c.Secrets = secret.Values{s.Name: value}.With(c.Secrets)
+			c.SecretSources = append(c.SecretSources, sourceOf(s))
 			c.Set = maps.Clone(c.Set)
 			delete(c.Set, s.Name)
 		default:
-			c.Set = withEntry(c.Set, s.Name, value)
+			c.Set = secret.Values{s.Name: value}.With(c.Set)
 		}
 	}
 	return errors.Join(errs...)
-}
-
-// withEntry copies the map, which may be nil or belong to the caller.
-func withEntry(values map[string]string, name, value string) map[string]string {
-	changed := map[string]string{name: value}
-	maps.Copy(changed, values)
-	return changed
 }
 
 func sourceOf(s system.Setting) secret.Source {

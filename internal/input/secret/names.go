@@ -67,7 +67,7 @@ func hasAny(text, words string) bool {
 
 // acceptsInText reports whether the word after a name in free text is a credential.
 func (s strength) acceptsInText(value string) bool {
-	return s == alwaysSecret || s == usuallySecret && isDistinctive(value) || looksGenerated(value)
+	return s == alwaysSecret || s == usuallySecret && isDistinctive(value) || LooksGenerated(value)
 }
 
 // acceptsAsSetting reports whether the value of a var or a header is a credential. It demands less than acceptsInText, because there is
@@ -100,10 +100,6 @@ func isDistinctive(value string) bool {
 	return len(value) >= MinSearched && !ordinaryText.MatchString(value)
 }
 
-// IsUnique reports whether a credential can stand for nothing else, so that each of its occurrences follows a change of its source. The
-// password shop_dev may also be the name of a database.
-func IsUnique(value string) bool { return looksGenerated(value) }
-
 // looksRandom distinguishes a token from a setting such as "2", "quorum", "read-committed" or "/api/v1/orders".
 func looksRandom(text string) bool {
 	const short, long = 8, 16
@@ -113,8 +109,9 @@ func looksRandom(text string) bool {
 	return len(text) >= long || hasMixedCharacters(text)
 }
 
-// looksGenerated tells a key from the other words of free text.
-func looksGenerated(value string) bool {
+// LooksGenerated tells a key from the other words of free text. Such a value stands for nothing else, whereas the password shop_dev may
+// also be the name of a database.
+func LooksGenerated(value string) bool {
 	const shortest = 8
 	return len(value) >= shortest && !wordsAndNumbers.MatchString(value) && !noValue.MatchString(value) && !reference.MatchString(value) &&
 		(strings.ContainsFunc(value, unicode.IsDigit) || len(value) >= 2*shortest)

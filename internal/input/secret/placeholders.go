@@ -72,7 +72,7 @@ func withhold(s Settings, found []finding) (Settings, Values) {
 		if slices.ContainsFunc(found, isOwn) || slices.ContainsFunc(found, isWithin) {
 			w.values[name] = value
 			w.set[name] = Placeholder(name)
-			if IsUnique(value) {
+			if LooksGenerated(value) {
 				w.markEverywhere(name, value)
 			}
 		}

@@ -180,7 +180,7 @@ func InPrivateFile(text string) (values []string) {
 				values = append(values, m[1])
 			}
 		}
-		if m := anySetting.FindStringSubmatch(line); len(m) > 0 && !publicName.MatchString(m[1]) && looksGenerated(m[2]) {
+		if m := anySetting.FindStringSubmatch(line); len(m) > 0 && !publicName.MatchString(m[1]) && LooksGenerated(m[2]) {
 			values = append(values, m[2])
 		}
 	}

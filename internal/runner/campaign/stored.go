@@ -55,7 +55,6 @@ func OpenToPack(r runner.Registry, dir string, plugins []string) (*Plan, error) 
 		return nil, err
 	}
 	stored.Campaign, _ = stored.withSecrets(Request{}) // the logs are redacted already
-	stored.CredentialSources = nil
 	if stored.Secrets, err = stored.SecretSources.Read(); err != nil {
 		return nil, asInputErrors(err)
 	}

@@ -200,7 +200,8 @@ func (s *session) checkHost(ctx context.Context) error {
 
 // start runs the executable of the coordinator. A child that was forked while the file was written has it open for a moment.
 func (s *session) start(ctx context.Context, o child.Options, task any) (*child.Child, error) {
-	o.Executable, o.Secrets = s.executable, s.known.Secrets
+	o.Executable = s.executable
+	o.Secrets = s.known.Secrets
 	for attempt := 1; ; attempt++ {
 		started, err := child.Start(ctx, o, task)
 		if err == nil || !strings.Contains(err.Error(), "text file busy") || attempt == 5 || !wait.Sleep(ctx, retryDelay) {

@@ -103,11 +103,14 @@ func (o ownSockets) hasAny(inodes []string) bool {
 func socketsAtFile(file *unix.Stat_t) (inodes []string) {
 	// From unix_diag_req, unix_diag_msg and unix_diag_vfs in sock_diag(7).
 	const (
-		queryStates, queryShow, querySize = 4, 12, 24
-		showsFile                         = 2
-		answerInode, answerFile           = 4, 20
-		answerSize                        = 28
-		minorBits                         = 20
+		queryStates = 4
+		queryShow   = 12
+		querySize   = 24
+		showsFile   = 2
+		answerInode = 4
+		answerFile  = 20
+		answerSize  = 28
+		minorBits   = 20
 	)
 	order := binary.NativeEndian
 	query := make([]byte, querySize)

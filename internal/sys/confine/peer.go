@@ -48,9 +48,10 @@ func peersOf(call seccomp.Call) (peers []peer) {
 		}
 	}
 	const (
-		sizeAt, addressEnd = 8, 12 // in struct msghdr
-		headerSize         = 64    // of struct mmsghdr
-		maxMessages        = 1024
+		sizeAt      = 8  // in struct msghdr
+		addressEnd  = 12 // there too
+		headerSize  = 64 // of struct mmsghdr
+		maxMessages = 1024
 	)
 	messages := 0
 	switch call.Number {

@@ -84,7 +84,8 @@ func (s *Service) needsCopies() bool { return s.replication != nil && s.replicat
 // finishMove deletes a memory and gives its id to the copy that enough nodes have now. Until then the memory must stay,
 // because another node may have given the new title to another memory.
 func (s *Service) finishMove(ctx context.Context, copied *memory.Memory, id string, began time.Time, status WriteStatus) (WriteStatus, error) {
-	copyID, copiedAt := copied.ID, copied.UpdatedAt
+	copyID := copied.ID
+	copiedAt := copied.UpdatedAt
 	if !status.QuorumMet() {
 		copied.ID = id
 		return status, nil

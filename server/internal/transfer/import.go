@@ -54,7 +54,8 @@ func Import(ctx context.Context, to *service.Service, from io.Reader, o ImportOp
 	if err == nil {
 		err = importer.finish(ctx, links.valid)
 	}
-	result.Imported, result.Report = importer.imported, importer.report
+	result.Imported = importer.imported
+	result.Report = importer.report
 	result.add(Report{Refused: links.malformed})
 	return result, err
 }

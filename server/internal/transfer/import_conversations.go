@@ -115,7 +115,8 @@ func ImportConversations(ctx context.Context, to *service.Service, o Conversatio
 		}
 	}
 	err = importer.finish(ctx, nil)
-	result.Imported, result.Report = importer.imported, importer.report
+	result.Imported = importer.imported
+	result.Report = importer.report
 	for _, e := range result.Refused {
 		_, denied := errors.AsType[*service.DeniedError](e)
 		_, queued := errors.AsType[*service.QueuedError](e)

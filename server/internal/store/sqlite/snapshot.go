@@ -55,10 +55,13 @@ func Snapshot(ctx context.Context, path, dest string) error {
 // The offsets are those of https://www.sqlite.org/fileformat.html#the_database_header.
 func UndoWALSwitch(path string) (err error) {
 	const (
-		headerSize                     = 100
-		writeVersion, readVersion      = 18, 19
-		changeCounter, versionValidFor = 24, 92
-		journalFormat, walFormat       = 1, 2
+		headerSize      = 100
+		writeVersion    = 18
+		readVersion     = 19
+		changeCounter   = 24
+		versionValidFor = 92
+		journalFormat   = 1
+		walFormat       = 2
 	)
 	file, err := os.OpenFile(path, os.O_RDWR, 0) //nolint:gosec // the caller chooses the file
 	if err != nil {
