@@ -16,8 +16,7 @@ import (
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/campaign"
 	"chaosctl/internal/runner/catalog"
-	mutation "chaosctl/internal/tools/selftest"
-	"chaosctl/runner/selftest"
+	"chaosctl/internal/tools/selftest"
 )
 
 const (
@@ -57,7 +56,7 @@ func selftestCommand(env Env) *cli.Command {
 			&cli.DurationFlag{Name: flagFor, Value: runner.DefaultFor, Usage: "stop a campaign that has not caught its mutant after `DURATION`"},
 			&cli.IntFlag{Name: flagHealthyCycles, Value: selftestHealthyCycles, Usage: "run `N` cycles of the healthy server"},
 			&cli.StringSliceFlag{Name: flagMutant, DefaultText: "all", Usage: "run the mutant `NAME`; repeat the flag for more"},
-			&cli.StringFlag{Name: flagMutants, DefaultText: mutation.Program + " next to chaosctl", Usage: "use the mutants in `PROGRAM`"},
+			&cli.StringFlag{Name: flagMutants, DefaultText: selftest.Program + " next to chaosctl", Usage: "use the mutants in `PROGRAM`"},
 			formerCyclesFlag(),
 		}, campaignFlags(selftestSettle, defaultTexts{parallel: "one per processor"}), presentationFlags(printsStages, formatText, formatJSON)),
 		Action: env.selftest,
@@ -103,7 +102,7 @@ func (env Env) selftest(c *cli.Context) error {
 // selftestRun shows a self-test.
 type selftestRun struct {
 	Env
-	mutation.Test
+	selftest.Test
 }
 
 func (env Env) newSelftest(c *cli.Context) (selftestRun, error) {
@@ -121,8 +120,8 @@ func (env Env) newSelftest(c *cli.Context) (selftestRun, error) {
 	if err != nil {
 		return selftestRun{}, err
 	}
-	program := cmp.Or(c.String(flagMutants), filepath.Join(filepath.Dir(env.Executable), mutation.Program))
-	t := selftestRun{env, mutation.Test{
+	program := cmp.Or(c.String(flagMutants), filepath.Join(filepath.Dir(env.Executable), selftest.Program))
+	t := selftestRun{env, selftest.Test{
 		Registry: env.Registry, Request: q, Base: base, Mutants: mutants, Program: campaign.FindProgram(program, ""), Seeds: c.Int(flagSeeds),
 	}}
 	if t.Seeds < 1 {

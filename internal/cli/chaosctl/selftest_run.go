@@ -7,9 +7,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	mutation "chaosctl/internal/tools/selftest"
+	"chaosctl/internal/tools/selftest"
 	"chaosctl/runner/event"
-	"chaosctl/runner/selftest"
 )
 
 // run runs all campaigns, and prints one line per mutant and the result.
@@ -19,7 +18,7 @@ func (t selftestRun) run(c *cli.Context) error {
 		p.out = t.Stderr
 	}
 	ctx, interruption := t.handleSignals(c.Context, p)
-	result, stopReason, err := t.Run(ctx, mutation.Options{
+	result, stopReason, err := t.Run(ctx, selftest.Options{
 		Stop: interruption.stop, Handle: p.count,
 		Begin: func() {
 			p.println(fmt.Sprintf("selftest=%s seed=%s mutants=%d seeds=%d healthy_cycles=%d", t.Base.ID, t.Base.Seed, len(t.Mutants), t.Seeds, t.Healthy.Cycles))

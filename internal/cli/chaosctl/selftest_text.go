@@ -8,12 +8,11 @@ import (
 	"slices"
 	"strings"
 
-	mutation "chaosctl/internal/tools/selftest"
+	"chaosctl/internal/tools/selftest"
 	"chaosctl/metrics"
 	"chaosctl/metrics/stats"
 	"chaosctl/reports"
 	"chaosctl/runner/event"
-	"chaosctl/runner/selftest"
 )
 
 func (t selftestRun) print(result selftest.Result, stopReason *event.StopReason) error {
@@ -31,7 +30,7 @@ func (t selftestRun) print(result selftest.Result, stopReason *event.StopReason)
 	fmt.Fprintln(t.Stdout)
 	t.printSignatures(result)
 	t.printProblems(result)
-	_, err := fmt.Fprintf(t.Stdout, "%s\nResult  %s\n", t.conclusion(result, stopReason), filepath.Join(t.Base.Dir, mutation.File))
+	_, err := fmt.Fprintf(t.Stdout, "%s\nResult  %s\n", t.conclusion(result, stopReason), filepath.Join(t.Base.Dir, selftest.File))
 	return err
 }
 

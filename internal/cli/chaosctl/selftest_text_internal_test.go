@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"chaosctl/internal/tools/selftest"
 	"chaosctl/metrics"
-	"chaosctl/runner/selftest"
 )
 
 func TestSelftestExplainsTooFewHealthyCycles(t *testing.T) {

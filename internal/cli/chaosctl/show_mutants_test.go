@@ -12,11 +12,11 @@ import (
 
 	"chaosctl/internal/cli/chaosctl"
 	"chaosctl/internal/runner/catalog"
+	"chaosctl/internal/tools/selftest"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/reports"
 	"chaosctl/reports/timeline"
-	"chaosctl/runner/selftest"
 )
 
 // mutantsDir has one history per mutant of the self-test, and the line that show must mark in it. To record a mutant again, run

@@ -3,8 +3,8 @@ package selftest_test
 import (
 	"testing"
 
+	"chaosctl/internal/tools/selftest"
 	"chaosctl/metrics"
-	"chaosctl/runner/selftest"
 )
 
 func TestResultCountsSignatures(t *testing.T) {

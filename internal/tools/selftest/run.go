@@ -1,5 +1,3 @@
-// Package selftest tests chaosctl with mutants of the memory server: it runs campaigns until each is caught, and one against the
-// healthy server.
 package selftest
 
 import (
@@ -17,7 +15,6 @@ import (
 	"chaosctl/internal/sys/buildinfo"
 	"chaosctl/metrics"
 	"chaosctl/runner/event"
-	"chaosctl/runner/selftest"
 )
 
 // Program is the name of the program with all mutants. The name of a link to it selects one: see server/mutant.
@@ -31,7 +28,7 @@ type Test struct {
 	Registry runner.Registry
 	Request  campaign.Request // of all campaigns
 	Base     *campaign.Plan   // its folder holds theirs
-	Mutants  []selftest.Mutant
+	Mutants  []Mutant
 	Program  string // with the mutants, an absolute path
 	Seeds    int    // campaigns per mutant
 	Healthy  *campaign.Plan
@@ -41,26 +38,26 @@ type Test struct {
 type Options struct {
 	Begin    func() // called once the folder is locked
 	Handle   func(event.Event)
-	Detected func(selftest.Detection) // called after the campaigns of each mutant
+	Detected func(Detection) // called after the campaigns of each mutant
 	Stop     <-chan struct{}
 }
 
-// Result is the content of File.
-type Result struct {
-	selftest.Result
+// Report is the content of File.
+type Report struct {
+	Result
 	Schema    string `json:"schema"`
 	WrittenBy string `json:"written_by"`
 }
 
 // Run runs all campaigns in a new folder and stores the result. It returns a reason if it ended early.
-func (t Test) Run(ctx context.Context, o Options) (r Result, stopReason *event.StopReason, err error) {
+func (t Test) Run(ctx context.Context, o Options) (r Report, stopReason *event.StopReason, err error) {
 	lock, err := campaign.CreateFolder(t.Base.Dir)
 	if err != nil {
 		return r, nil, err
 	}
 	defer func() { err = errors.Join(err, lock.Release()) }()
 	o.Begin()
-	r = Result{Schema: metrics.Schema, WrittenBy: buildinfo.Writer()}
+	r = Report{Schema: metrics.Schema, WrittenBy: buildinfo.Writer()}
 	r.Healthy.FalsePositiveRateUpper = 1 // until a healthy cycle has run
 	if r.Result, stopReason, err = t.runCampaigns(ctx, o); err != nil {
 		return r, nil, err
@@ -80,13 +77,13 @@ func (t Test) Run(ctx context.Context, o Options) (r Result, stopReason *event.S
 // run.
 func (t Test) runCampaigns(
 	ctx context.Context, o Options,
-) (result selftest.Result, stopReason *event.StopReason, err error) {
+) (result Result, stopReason *event.StopReason, err error) {
 	for _, m := range t.Mutants {
 		binary, err := t.linkMutant(m)
 		if err != nil {
 			return result, nil, err
 		}
-		var campaigns []selftest.Campaign
+		var campaigns []Campaign
 		for number := range t.Seeds {
 			plan, err := t.mutantPlan(ctx, m, binary, number)
 			if err != nil {
@@ -101,7 +98,7 @@ func (t Test) runCampaigns(
 				break
 			}
 		}
-		d := selftest.NewDetection(m, campaigns)
+		d := NewDetection(m, campaigns)
 		result.Mutants = append(result.Mutants, d)
 		o.Detected(d)
 		if stopReason != nil {
@@ -112,7 +109,7 @@ func (t Test) runCampaigns(
 	if err != nil {
 		return result, nil, err
 	}
-	result.Healthy = selftest.EvaluateControl(campaign.Summary.Verdict, records)
+	result.Healthy = EvaluateControl(campaign.Summary.Verdict, records)
 	if campaign.StopReason != nil {
 		result.Healthy.Stopped = campaign.StopReason.Message
 	}
@@ -124,8 +121,8 @@ func (t Test) runCampaigns(
 
 // catch runs a campaign until it has caught the mutant. It returns a reason if no further campaign may run.
 func (t Test) catch(
-	ctx context.Context, m selftest.Mutant, c *campaign.Plan, o Options, stop <-chan struct{},
-) (selftest.Campaign, *event.StopReason, error) {
+	ctx context.Context, m Mutant, c *campaign.Plan, o Options, stop <-chan struct{},
+) (Campaign, *event.StopReason, error) {
 	caught, finished, end := make(chan struct{}), make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(end)
@@ -143,7 +140,7 @@ func (t Test) catch(
 		}
 	})
 	close(finished)
-	campaign := selftest.EvaluateCampaign(m, records)
+	campaign := EvaluateCampaign(m, records)
 	campaign.Seed, campaign.Seconds = c.Seed.String(), seconds
 	if campaign.Caught || result.StopReason == nil {
 		return campaign, nil, err
@@ -175,14 +172,14 @@ func (t Test) runCampaign(
 	return records, result, err
 }
 
-func (t Test) mutantPlan(ctx context.Context, m selftest.Mutant, binary string, number int) (*campaign.Plan, error) {
+func (t Test) mutantPlan(ctx context.Context, m Mutant, binary string, number int) (*campaign.Plan, error) {
 	q := t.Request
 	q.ID, q.Program, q.Seed = fmt.Sprintf("%s-%d", m.Name, number+1), binary, (t.Base.Seed + cycle.Seed(number)).String()
 	return campaign.New(ctx, t.Registry, q)
 }
 
 // linkMutant creates the program name that selects a mutant.
-func (t Test) linkMutant(m selftest.Mutant) (string, error) {
+func (t Test) linkMutant(m Mutant) (string, error) {
 	dir := filepath.Join(t.Base.Dir, "bin")
 	link := filepath.Join(dir, Program+"-"+m.Name)
 	err := os.MkdirAll(dir, 0o755)

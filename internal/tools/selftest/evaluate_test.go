@@ -8,10 +8,10 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"chaosctl/internal/tools/selftest"
 	"chaosctl/metrics"
 	"chaosctl/metrics/check"
 	"chaosctl/metrics/stats"
-	"chaosctl/runner/selftest"
 )
 
 // TestMutants checks that every mutant is complete.

@@ -1,5 +1,5 @@
-// Package selftest defines how chaosctl is tested itself: by servers with one deliberate bug each,
-// which the general mix must find, and by a healthy server, which must pass.
+// Package selftest tests chaosctl itself: with servers that have one deliberate bug each, which the general mix must find, and with a
+// healthy server, which must pass.
 package selftest
 
 import (
