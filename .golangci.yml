@@ -79,9 +79,6 @@ linters:
       # Errors of cleanup in tests do not matter.
       - path: _test\.go
         linters: [errcheck]
-      # Deprecated facades are built on each other, and their tests use them.
-      - path: ^(runner(/cycle(/internal/legacy)?|/doctor|/faultfree)?|cluster/systems)/\w+\.go
-        text: 'SA1019: ("?chaosctl/|faults\.)'
       # These tests use the package as released programs do, in which Link was no alias.
       - path: ^faults/\w+_test\.go
         text: faults.Link struct literal uses unkeyed fields

@@ -157,7 +157,7 @@ END_TO_END := test/e2e test/deploy test/compat test/drawnservice
 # run whole campaigns. test leaves them to test-integration.
 INTEGRATION := chaostest cluster/etcd cluster/nats cluster/postgres cluster/redis cluster/sandbox \
 	internal/cluster/agent internal/cluster/hostprobe internal/cluster/ssh internal/sys/callhook internal/sys/daemon internal/sys/tracer internal/sys/vdso \
-	internal/tools/conformance runner/doctor runner/phases internal/tools/selftest \
+	internal/tools/conformance runner/phases internal/tools/selftest \
 	server/mutant server/internal/migrate server/internal/replication/simulation server/internal/store/postgres \
 	test/benchpeers test/commands test/contract test/postgres test/sshhosts
 
@@ -269,7 +269,7 @@ test-race: deps build $(GOTESTSUM) ## run the tests of concurrent code with the 
 	packages="$$($(call packages_except,$(END_TO_END) $(SEQUENTIAL)))"; \
 	$(call go_test,pkgname) $$race -p $$(($(CORES) + 1)) -parallel 2 $$packages
 
-# Flags of go test, such as COMPAT='-run TestGoAPI'.
+# Flags of go test, such as COMPAT='-run TestReleases/492d6fd2'.
 COMPAT :=
 
 .PHONY: compat

@@ -5,7 +5,6 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
-	"time"
 
 	"chaosctl/cluster"
 	"chaosctl/metrics/history"
@@ -58,13 +57,7 @@ func runMixed(t *testing.T, fields []cluster.Field, s cluster.System) []history.
 	if err != nil {
 		t.Fatal(err)
 	}
-	start := time.Now()
-	load := NewLoad(p, Cluster{
-		System: s, Nodes: make([]cluster.NodeConfig, 3), Elapsed: func() time.Duration { return time.Since(start) },
-		Read: func(context.Context, int, string) history.Observation { return history.Observation{} },
-	}, 8, 0, 0)
-	load.Next(1).Run(t.Context(), 0)
-	return load.Operations()
+	return run(t, p, s, 8)
 }
 
 func TestMixedClientsShareRowsAndMove(t *testing.T) {

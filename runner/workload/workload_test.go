@@ -12,7 +12,9 @@ import (
 	"go.uber.org/goleak"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/runner/clients"
 	"chaosctl/metrics/history"
+	"chaosctl/runner/load"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -52,15 +54,20 @@ func (s *fakeSystem) Delete(_ context.Context, _ cluster.NodeConfig, d cluster.D
 	return cluster.WriteResult{Outcome: cluster.Acknowledged, Code: 200}
 }
 
-func run(t *testing.T, p Plan, s *fakeSystem, clients int) []history.Operation {
+// run runs a plan on three nodes.
+func run(t *testing.T, p Plan, s cluster.System, count int) []history.Operation {
 	t.Helper()
 	start := time.Now()
-	load := NewLoad(p, Cluster{
-		System: s, Nodes: make([]cluster.NodeConfig, 3), Elapsed: func() time.Duration { return time.Since(start) },
-		Read: func(context.Context, int, string) history.Observation { return history.Observation{} },
-	}, clients, 0, 0)
-	load.Next(1).Run(t.Context(), 0)
-	return load.Operations()
+	env := load.Env{
+		Nodes:   make([]cluster.NodeConfig, 3),
+		Observe: func(context.Context, int, string) history.Observation { return history.Observation{} },
+	}
+	l := clients.New(clients.Config{
+		Workload: newRows(p, s, env).workload(), Spread: p.isSpread, Operations: len(p.steps), Clients: count,
+		Nodes: env.Nodes, Elapsed: func() time.Duration { return time.Since(start) },
+	})
+	l.Next(1).Run(t.Context(), 0)
+	return l.Operations()
 }
 
 func TestDeleteUsesTheIDOfItsRow(t *testing.T) {

@@ -44,7 +44,7 @@ func frameworkLayers() []layer {
 	return []layer{
 		{"tests", packages{"test"}},
 		{"programs", packages{"cmd/chaosctl", root, "chaostest", "internal/cli"}},
-		{"campaigns", packages{"internal/runner/campaign", "internal/runner/catalog", "internal/tools", "runner", "cluster/systems"}},
+		{"campaigns", packages{"internal/runner/campaign", "internal/runner/catalog", "internal/tools", "runner"}},
 		{"reports", packages{"reports"}},
 		{"built-ins", packages{"faults", "cluster", "runner/workload", "internal/runner/workload", "internal/runner/plugin", "internal/cluster"}},
 		{"core", packages{"internal/runner"}},
@@ -101,11 +101,11 @@ func restrictions() []restriction {
 		{of: packages{"reports"}, only: append(basics(), "reports", "metrics", "internal/metrics/problem"), reason: "a report depends only on stored files"},
 		{of: packages{"faults"}, except: packages{"faults/."}, only: publicAnd("faults/internal", "internal/sys"), reason: usesPublicAPI},
 		{
-			of: packages{"cluster"}, except: packages{"cluster/systems"},
+			of:   packages{"cluster"},
 			only: publicAnd("cluster", "internal/sys", "internal/cluster/attach", "internal/cluster/guarantee"), reason: usesPublicAPI,
 		},
 		{of: packages{"internal/runner/workload", "internal/runner/plugin"}, only: publicAnd("metrics", "internal/sys"), reason: usesPublicAPI},
-		{of: packages{"runner/workload"}, only: publicAnd("metrics/.", "internal/runner/clients"), reason: "only its deprecated part runs clients"},
+		{of: packages{"runner/workload"}, only: publicAnd("metrics/."), reason: usesPublicAPI},
 		{
 			of: packages{"internal/cluster"}, only: publicAnd("internal/cluster", "internal/sys", "cluster/sandbox"),
 			reason: "a lab knows no cycle, verdict, system or built-in fault",

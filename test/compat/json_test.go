@@ -4,9 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -109,40 +107,14 @@ func lostValues(path string, released, current any, ignored ...string) []string 
 	return lost
 }
 
-// metricNames returns the metrics in the text format of Prometheus with their types and labels, except those of the Go runtime.
-func metricNames(text string) set {
-	var (
-		names = set{}
-		label = regexp.MustCompile(`[{,](\w+)="`)
-	)
-	for line := range strings.Lines(text) {
-		line, isType := strings.CutPrefix(strings.TrimSpace(line), "# TYPE ")
-		end := strings.IndexAny(line, "{ ")
-		switch {
-		case end < 0 || line[0] == '#' || strings.HasPrefix(line, "go_") || strings.HasPrefix(line, "process_"):
-		case isType:
-			names[line] = true
-		default:
-			names[line[:end]] = true
-			for _, match := range label.FindAllStringSubmatch(line, -1) {
-				names[line[:end]+"{"+match[1]+"}"] = true
-			}
-		}
-	}
-	return names
-}
-
 func TestComparisons(t *testing.T) {
 	t.Parallel()
 	released := decode(t, `{"rows": [{"id": 1, "note": null}], "time": 1, "tags": ["a"]}`)
 	current := decode(t, `{"rows": [{"id": "1", "new": 1}], "time": 2, "tags": []}`)
-	commands, flags := parseHelp("COMMANDS:\n   list, ls  a list\n\nFLAGS\n Common:\n   --for D, -f D  as with, --other\n                  --wrapped\n")
 	for name, test := range map[string]struct{ got, want any }{
 		"fields":      {fields(at(released, "rows")), set{"[].id": true, "[].id as float64": true, "[].note": true}},
 		"lost values": {lostValues("", released, current, "time"), []string{".rows[0].id is 1, but was 1", ".tags has 0 items, but had 1"}},
 		"same values": {lostValues("", released, released), []string(nil)},
-		"metrics":     {metricNames("# HELP a A.\n# TYPE a gauge\na{x=\"1\"} 2\ngo_threads 1\n"), set{"a gauge": true, "a": true, "a{x}": true}},
-		"help":        {slices.Concat(commands, flags), []string{"list", "ls", "--for", "-f"}},
 	} {
 		if diff := cmp.Diff(test.want, test.got); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)

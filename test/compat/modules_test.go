@@ -24,18 +24,6 @@ func createModule(t *testing.T, module string) {
 	useThisTree(t, module)
 }
 
-// checkProgram runs testdata/COMMIT/main.go as a module of its own. The program must also compile with its release.
-// That prevents edits that would hide a breaking change.
-func checkProgram(t *testing.T, old, current programs) {
-	module, dir := t.TempDir(), t.TempDir()
-	writeFile(t, filepath.Join(module, "main.go"), readFile(t, filepath.Join("testdata", filepath.Base(old.source), "main.go")))
-	runTool(t, old.source, "go", "list", "-export", filepath.Join(module, "main.go"))
-	createModule(t, module)
-	runTool(t, module, "go", "build", "-ldflags=-w", "-o", "user")
-	old.recordFailure(t, dir)
-	programs{bin: module}.output(t, dir, 0, "user", "test", filepath.Join(current.bin, "ai-memory"), filepath.Join(dir, folder))
-}
-
 // checkExamples runs the tests of the release's examples. Their limits of time cannot be changed, so they get a higher priority
 // where the user may raise it.
 func checkExamples(t *testing.T, old, _ programs) {

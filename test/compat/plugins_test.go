@@ -86,3 +86,12 @@ func pluginResults(record any) set {
 	}
 	return results
 }
+
+// requireSameOutput lets both versions do the same, and requires all names that the release put out.
+func requireSameOutput(t *testing.T, old, current programs, observe func(programs) map[string]set) {
+	t.Helper()
+	before, after := observe(old), observe(current)
+	for _, where := range sortedKeys(before) {
+		requireAll(t, where, before[where], after[where])
+	}
+}

@@ -7,15 +7,15 @@ import (
 	"strings"
 	"testing"
 
+	"chaosctl/internal/runner"
 	"chaosctl/metrics"
-	"chaosctl/runner"
 	"chaosctl/runner/event"
 )
 
 // countedCycle returns the last event of a cycle that counts for the sequential test.
 func countedCycle(s runner.Shard, cycle int, lost bool) event.Event {
 	r := metrics.Record{
-		Cycle: cycle, Fault: s.Fault.Name, FaultSpec: s.Fault.String(), OK: 1, Acked: 1, Verdict: metrics.Pass,
+		Cycle: cycle, Fault: s.Fault, FaultSpec: specOf(s.Fault), OK: 1, Acked: 1, Verdict: metrics.Pass,
 		Findings: []metrics.Finding{{Checker: metrics.AckedLostCheck, Verdict: metrics.Pass, Gating: true}},
 	}
 	if lost {
@@ -48,7 +48,7 @@ func withStopWhen(c *runner.Campaign) { c.Cycles, c.StopWhen = 50, "loss<0.5@0.9
 func TestStopWhenEndsCampaign(t *testing.T) {
 	records := &recorder{}
 	l := &fakeLauncher{script: runUntilStopped(metrics.Inconclusive)}
-	result, err := runner.Run(t.Context(), campaign(t, withStopWhen), runner.Options{Launcher: l, Handle: records.handle})
+	result, err := run(t.Context(), campaign(t, withStopWhen), runner.Options{Launcher: l, Handle: records.handle})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +70,7 @@ func TestStopWhenEndsCampaign(t *testing.T) {
 func TestStopWhenKeepsLossOfInterruptedCycle(t *testing.T) {
 	records := &recorder{}
 	l := &fakeLauncher{script: runUntilStopped(metrics.Fail)}
-	result, err := runner.Run(t.Context(), campaign(t, withStopWhen), runner.Options{Launcher: l, Handle: records.handle})
+	result, err := run(t.Context(), campaign(t, withStopWhen), runner.Options{Launcher: l, Handle: records.handle})
 	if err != nil || result.Summary.Verdict != metrics.Fail {
 		t.Errorf("%v, %v", result.Summary.Verdict, err)
 	}
@@ -83,7 +83,7 @@ func TestStopWhenWithoutDecision(t *testing.T) {
 		}
 	}}
 	c := campaign(t, func(c *runner.Campaign) { c.StopWhen = "loss<0.5@0.9" })
-	result, err := runner.Run(t.Context(), c, runner.Options{Launcher: l, Handle: (&recorder{}).handle})
+	result, err := run(t.Context(), c, runner.Options{Launcher: l, Handle: (&recorder{}).handle})
 	if err != nil || result.StopReason != nil || result.Summary.Planned != 4 || result.Summary.Verdict != metrics.Fail {
 		t.Fatalf("%+v, %v", result, err)
 	}
@@ -99,7 +99,7 @@ func TestStopWhenCountsFinishedCycles(t *testing.T) {
 		finished = append(finished, *countedCycle(runner.Shard{Fault: c.Faults[0]}, cycle+1, false).Record)
 	}
 	l := &fakeLauncher{script: runUntilStopped(metrics.Inconclusive)}
-	result, err := runner.Run(t.Context(), c, runner.Options{Launcher: l, Handle: (&recorder{}).handle, Finished: recordSeq(finished)})
+	result, err := run(t.Context(), c, runner.Options{Launcher: l, Handle: (&recorder{}).handle, Finished: recordSeq(finished)})
 	if err != nil || len(l.launched) != 0 || result.Summary.Faults[0].TotalCycles != 10 {
 		t.Errorf("launched %v, %+v, %v", l.launched, result.Summary, err)
 	}
@@ -108,14 +108,14 @@ func TestStopWhenCountsFinishedCycles(t *testing.T) {
 func TestValidateStopWhen(t *testing.T) {
 	for _, change := range []func(*runner.Campaign){
 		func(c *runner.Campaign) { c.StopWhen = "loss<2@0.9" },
-		func(c *runner.Campaign) { c.StopWhen, c.Faults = "loss<0.1@0.9", parse("pause", "partition") },
+		func(c *runner.Campaign) { c.StopWhen, c.Faults = "loss<0.1@0.9", []string{"pause", "partition"} },
 	} {
 		var invalid *runner.FieldError
-		if err := campaign(t, change).Validate(); !errors.As(err, &invalid) || invalid.Field != "stop-when" {
+		if err := validate(campaign(t, change)); !errors.As(err, &invalid) || invalid.Field != "stop-when" {
 			t.Errorf("got %v", err)
 		}
 	}
-	if err := campaign(t, withStopWhen).Validate(); err != nil {
+	if err := validate(campaign(t, withStopWhen)); err != nil {
 		t.Error(err)
 	}
 }

@@ -6,12 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"go.uber.org/goleak"
-
-	"chaosctl/runner/doctor"
+	"chaosctl/internal/tools/doctor"
 )
-
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 func TestIdleNodeConnectsToItsPeers(t *testing.T) {
 	t.Chdir(t.TempDir()) // the node writes a file

@@ -13,29 +13,20 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"chaosctl/faults"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/catalog"
+	"chaosctl/internal/runner/cycle"
+	"chaosctl/internal/runner/schedule"
 	"chaosctl/metrics"
-	"chaosctl/runner"
-	"chaosctl/runner/cycle"
 	"chaosctl/runner/event"
 )
-
-// parse parses valid faults.
-func parse(texts ...string) []faults.Schedule {
-	parsed := make([]faults.Schedule, len(texts))
-	for i, text := range texts {
-		if err := parsed[i].UnmarshalText([]byte(text)); err != nil {
-			panic(err)
-		}
-	}
-	return parsed
-}
 
 // campaign returns a valid campaign.
 func campaign(t *testing.T, change func(*runner.Campaign)) runner.Campaign {
 	t.Helper()
 	c := runner.Campaign{
-		ID: "test", Faults: parse("kill_primary_mid_write"), First: 1, Cycles: 4, Parallel: 1, Binary: "/bin/true",
+		ID: "test", Binary: "/bin/true",
+		Course: runner.Course{Faults: []string{"kill_primary_mid_write"}, First: 1, Cycles: 4, Parallel: 1},
 		Settings: cycle.Settings{
 			Nodes: 3, Quorum: 2, Writes: 100, Concurrency: 8, Seed: 0x5f3a,
 			QuorumTimeout: runner.DefaultQuorumTimeout, SettleTimeout: runner.DefaultSettleTimeout,
@@ -47,6 +38,28 @@ func campaign(t *testing.T, change func(*runner.Campaign)) runner.Campaign {
 		change(&c)
 	}
 	return c
+}
+
+func validate(c runner.Campaign) error {
+	_, err := catalog.Plan(catalog.Builtin(), c)
+	return err
+}
+
+func run(ctx context.Context, c runner.Campaign, o runner.Options) (runner.Result, error) {
+	p, err := catalog.Plan(catalog.Builtin(), c)
+	if err != nil {
+		return runner.Result{}, err
+	}
+	return runner.Run(ctx, p, o)
+}
+
+// specOf returns a schedule with all its parameters, as records have it.
+func specOf(text string) string {
+	s, err := schedule.Parse(catalog.Builtin().Faults, text)
+	if err != nil {
+		panic(err)
+	}
+	return s.String()
 }
 
 // fakeLauncher runs script instead of each shard.
@@ -61,7 +74,7 @@ type fakeLauncher struct {
 func (l *fakeLauncher) Launch(ctx context.Context, s runner.Shard, stop <-chan struct{}) (<-chan event.Event, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.launched = append(l.launched, fmt.Sprintf("%s %d-%d", s.Fault.Name, s.First, s.Last))
+	l.launched = append(l.launched, fmt.Sprintf("%s %d-%d", s.Fault, s.First, s.Last))
 	if l.err != nil {
 		return nil, l.err
 	}
@@ -85,7 +98,7 @@ func recordSeq(records []metrics.Record) iter.Seq2[metrics.Record, error] {
 
 // record returns the last event of a cycle.
 func record(s runner.Shard, cycle int, v metrics.Verdict) event.Event {
-	return event.Event{Type: event.CycleFinished, Cycle: cycle, Record: &metrics.Record{Cycle: cycle, Fault: s.Fault.Name, OK: 1, Verdict: v}}
+	return event.Event{Type: event.CycleFinished, Cycle: cycle, Record: &metrics.Record{Cycle: cycle, Fault: s.Fault, OK: 1, Verdict: v}}
 }
 
 // passAll is a script in which every cycle passes.
@@ -124,9 +137,9 @@ func TestRunSplitsCyclesIntoShards(t *testing.T) {
 	} {
 		launcher, records := &fakeLauncher{script: passAll}, &recorder{}
 		c := campaign(t, func(c *runner.Campaign) {
-			c.Faults, c.Cycles, c.Parallel = parse("pause"), test.cycles, test.parallel
+			c.Faults, c.Cycles, c.Parallel = []string{"pause"}, test.cycles, test.parallel
 		})
-		result, err := runner.Run(t.Context(), c, runner.Options{Launcher: launcher, Handle: records.handle})
+		result, err := run(t.Context(), c, runner.Options{Launcher: launcher, Handle: records.handle})
 		if err != nil || result.StopReason != nil {
 			t.Fatalf("run: %v, stopped %+v", err, result.StopReason)
 		}
@@ -153,7 +166,7 @@ func TestRunReplacesDeadShard(t *testing.T) {
 		emit(event.Event{Type: event.StageStarted, Stage: "load", Cycle: 2})
 		emit(event.Event{Type: event.ShardDied, Error: "the shard died: signal: killed"})
 	}
-	result, err := runner.Run(t.Context(), campaign(t, nil), runner.Options{Launcher: launcher, Handle: records.handle})
+	result, err := run(t.Context(), campaign(t, nil), runner.Options{Launcher: launcher, Handle: records.handle})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -176,7 +189,7 @@ func TestRunReplacesDeadShard(t *testing.T) {
 func TestRunReplacesShardThatEndsEarly(t *testing.T) {
 	launcher, records := &fakeLauncher{}, &recorder{}
 	launcher.script = func(context.Context, runner.Shard, <-chan struct{}, func(event.Event)) {}
-	if _, err := runner.Run(t.Context(), campaign(t, nil), runner.Options{Launcher: launcher, Handle: records.handle}); err != nil {
+	if _, err := run(t.Context(), campaign(t, nil), runner.Options{Launcher: launcher, Handle: records.handle}); err != nil {
 		t.Fatal(err)
 	}
 	if len(records.lines) != 4 || len(launcher.launched) != 4 {
@@ -190,8 +203,8 @@ func TestRunStopsWithItsShard(t *testing.T) {
 		emit(record(s, s.First, metrics.Inconclusive))
 		emit(event.Event{Type: event.ShardStopped, StopReason: &event.StopReason{Code: event.WriteRefused, Message: "no"}})
 	}
-	c := campaign(t, func(c *runner.Campaign) { c.Faults = parse("pause", "partition") })
-	result, err := runner.Run(t.Context(), c, runner.Options{Launcher: launcher, Handle: records.handle})
+	c := campaign(t, func(c *runner.Campaign) { c.Faults = []string{"pause", "partition"} })
+	result, err := run(t.Context(), c, runner.Options{Launcher: launcher, Handle: records.handle})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -210,10 +223,10 @@ func TestRunInterrupted(t *testing.T) {
 		emit(record(s, 1, metrics.Pass))
 		close(stop)
 		<-stopShard
-		emit(event.Event{Type: event.CycleFinished, Cycle: 2, Record: &metrics.Record{Cycle: 2, Fault: s.Fault.Name, Interrupted: true}})
+		emit(event.Event{Type: event.CycleFinished, Cycle: 2, Record: &metrics.Record{Cycle: 2, Fault: s.Fault, Interrupted: true}})
 		emit(event.Event{Type: event.ShardStopped, StopReason: &event.StopReason{Code: event.Interrupted}})
 	}
-	result, err := runner.Run(t.Context(), campaign(t, nil), runner.Options{Launcher: launcher, Handle: records.handle, Stop: stop})
+	result, err := run(t.Context(), campaign(t, nil), runner.Options{Launcher: launcher, Handle: records.handle, Stop: stop})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -232,7 +245,7 @@ func TestRunWithCanceledContext(t *testing.T) {
 		cancel()
 		<-ctx.Done()
 	}
-	if _, err := runner.Run(ctx, campaign(t, nil), runner.Options{Launcher: launcher, Handle: (&recorder{}).handle}); !errors.Is(err, context.Canceled) {
+	if _, err := run(ctx, campaign(t, nil), runner.Options{Launcher: launcher, Handle: (&recorder{}).handle}); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v, want %v", err, context.Canceled)
 	}
 }
@@ -245,7 +258,7 @@ func TestRunFailsFast(t *testing.T) {
 		emit(event.Event{Type: event.ShardStopped, StopReason: &event.StopReason{Code: event.Interrupted}})
 	}
 	c := campaign(t, func(c *runner.Campaign) { c.FailFast = true })
-	result, err := runner.Run(t.Context(), c, runner.Options{Launcher: launcher, Handle: records.handle})
+	result, err := run(t.Context(), c, runner.Options{Launcher: launcher, Handle: records.handle})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -257,7 +270,7 @@ func TestRunFailsFast(t *testing.T) {
 func TestRunReturnsHandlerError(t *testing.T) {
 	full := errors.New("no space left")
 	launcher := &fakeLauncher{script: passAll}
-	_, err := runner.Run(t.Context(), campaign(t, nil), runner.Options{Launcher: launcher, Handle: (&recorder{err: full}).handle})
+	_, err := run(t.Context(), campaign(t, nil), runner.Options{Launcher: launcher, Handle: (&recorder{err: full}).handle})
 	if !errors.Is(err, full) {
 		t.Errorf("got %v, want %v", err, full)
 	}
@@ -266,7 +279,7 @@ func TestRunReturnsHandlerError(t *testing.T) {
 func TestRunReturnsLauncherError(t *testing.T) {
 	refused := errors.New("fork refused")
 	launcher := &fakeLauncher{script: passAll, err: refused}
-	if _, err := runner.Run(t.Context(), campaign(t, nil), runner.Options{Launcher: launcher, Handle: (&recorder{}).handle}); !errors.Is(err, refused) {
+	if _, err := run(t.Context(), campaign(t, nil), runner.Options{Launcher: launcher, Handle: (&recorder{}).handle}); !errors.Is(err, refused) {
 		t.Errorf("got %v, want %v", err, refused)
 	}
 }
@@ -283,7 +296,7 @@ func TestRunReportsUnprovenHeal(t *testing.T) {
 		emit(event.Event{Type: event.ShardStopped, StopReason: &event.StopReason{Code: event.NotReady}})
 	}
 	c := campaign(t, func(c *runner.Campaign) { c.Parallel = 2 })
-	result, err := runner.Run(t.Context(), c, runner.Options{Launcher: launcher, Handle: records.handle})
+	result, err := run(t.Context(), c, runner.Options{Launcher: launcher, Handle: records.handle})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -304,7 +317,7 @@ func TestRunInterruptedWhileSeedingLoss(t *testing.T) {
 		emit(event.Event{Type: event.ShardStopped, StopReason: &event.StopReason{Code: event.Interrupted}})
 	}}
 	c := campaign(t, func(c *runner.Campaign) { c.SeedLoss = true })
-	result, err := runner.Run(t.Context(), c, runner.Options{Launcher: launcher, Handle: (&recorder{}).handle, Stop: stop})
+	result, err := run(t.Context(), c, runner.Options{Launcher: launcher, Handle: (&recorder{}).handle, Stop: stop})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -326,8 +339,8 @@ func TestRunContinuesAfterOneClusterFailsToStart(t *testing.T) {
 		passAll(ctx, s, nil, emit)
 	}
 	c := campaign(t, func(c *runner.Campaign) { c.Cycles, c.Parallel = 4, 1 })
-	finished := []metrics.Record{{Cycle: 2, FaultSpec: c.Faults[0].String(), Verdict: metrics.Pass}}
-	result, err := runner.Run(t.Context(), c, runner.Options{Launcher: launcher, Handle: records.handle, Finished: recordSeq(finished)})
+	finished := []metrics.Record{{Cycle: 2, FaultSpec: specOf(c.Faults[0]), Verdict: metrics.Pass}}
+	result, err := run(t.Context(), c, runner.Options{Launcher: launcher, Handle: records.handle, Finished: recordSeq(finished)})
 	if err != nil || result.StopReason != nil {
 		t.Fatalf("err %v, stopped %+v", err, result.StopReason)
 	}
@@ -349,7 +362,7 @@ func TestKilledRunMarksCyclesAsInterrupted(t *testing.T) {
 		emit(event.Event{Type: event.ShardDied, Error: "signal: killed"})
 	}
 	interrupted := map[int]bool{}
-	_, err := runner.Run(ctx, campaign(t, nil), runner.Options{Launcher: launcher, Handle: func(e event.Event) error {
+	_, err := run(ctx, campaign(t, nil), runner.Options{Launcher: launcher, Handle: func(e event.Event) error {
 		if e.Type == event.CycleFinished {
 			interrupted[e.Cycle] = e.Record.Interrupted
 		}
@@ -377,7 +390,7 @@ func TestRunFailFastDropsInterruptedCycles(t *testing.T) {
 		emit(interrupted)
 	}
 	c := campaign(t, func(c *runner.Campaign) { c.FailFast, c.Cycles, c.Parallel = true, 2, 2 })
-	result, err := runner.Run(t.Context(), c, runner.Options{Launcher: launcher, Handle: records.handle})
+	result, err := run(t.Context(), c, runner.Options{Launcher: launcher, Handle: records.handle})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -416,7 +429,7 @@ func TestRunMemory(t *testing.T) {
 		return nil
 	}
 	c := campaign(t, func(c *runner.Campaign) { c.Cycles = cycles })
-	if _, err := runner.Run(t.Context(), c, runner.Options{Launcher: launcher, Handle: handle}); err != nil {
+	if _, err := run(t.Context(), c, runner.Options{Launcher: launcher, Handle: handle}); err != nil {
 		t.Fatal(err)
 	}
 	if perCycle := (int64(after.HeapAlloc) - int64(before.HeapAlloc)) / cycles; finished != cycles || perCycle > 500 {

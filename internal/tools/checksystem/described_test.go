@@ -1,4 +1,4 @@
-package faultfree_test
+package checksystem_test
 
 import (
 	"context"
@@ -12,11 +12,12 @@ import (
 	"go.uber.org/goleak"
 
 	"chaosctl/cluster/custom"
-	"chaosctl/cluster/systems"
 	"chaosctl/internal/cluster/examplestore"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/catalog"
+	"chaosctl/internal/runner/cycle"
+	"chaosctl/internal/tools/checksystem"
 	"chaosctl/metrics"
-	"chaosctl/runner/cycle"
-	"chaosctl/runner/faultfree"
 	"chaosctl/test/needs"
 )
 
@@ -24,7 +25,7 @@ import (
 const storeCommand = "example-store"
 
 func TestMain(m *testing.M) {
-	if len(os.Args) > 1 && (os.Args[1] == faultfree.Command || os.Args[1] == storeCommand) {
+	if len(os.Args) > 1 && (os.Args[1] == checksystem.Program || os.Args[1] == storeCommand) {
 		if err := runChild(context.Background()); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(1)
@@ -35,14 +36,15 @@ func TestMain(m *testing.M) {
 }
 
 func runChild(ctx context.Context) error {
-	if os.Args[1] == faultfree.Command {
-		return faultfree.Serve(ctx, os.Stdin, os.Stdout)
+	if os.Args[1] == checksystem.Program {
+		extend := func(c runner.Campaign) (runner.Registry, error) { return catalog.Extend(catalog.Builtin(), c) }
+		return checksystem.Serve(extend).Main(ctx, nil, os.Stdin, os.Stdout)
 	}
 	return examplestore.Serve(ctx, os.Args[2], os.Args[3], strings.Split(os.Args[4], ","))
 }
 
 // newTask returns a task for the example store, whose definition the function changes.
-func newTask(t *testing.T, change func(definition string) string) faultfree.Task {
+func newTask(t *testing.T, change func(definition string) string) checksystem.Task {
 	t.Helper()
 	needs.Namespaces(t)
 	text, err := custom.Example{
@@ -52,8 +54,8 @@ func newTask(t *testing.T, change func(definition string) string) faultfree.Task
 	if err != nil {
 		t.Fatal(err)
 	}
-	return faultfree.Task{
-		Selection: systems.Selection{System: "x", Definition: change(text), Folder: t.TempDir()},
+	return checksystem.Task{
+		Selection: runner.Selection{System: "x", Definition: change(text), Folder: t.TempDir()},
 		Settings:  cycle.Settings{Nodes: 3, Quorum: 2, QuorumTimeout: time.Second, SettleTimeout: time.Minute, ReadyTimeout: time.Minute},
 	}
 }
@@ -100,7 +102,7 @@ func TestCheck(t *testing.T) {
 			if test.failed != "" { // it waits for this limit
 				task.SettleTimeout = 3 * time.Second
 			}
-			err := faultfree.Run(t.Context(), os.Args[0], task, nil, func(s faultfree.Step) {
+			err := checksystem.Run(t.Context(), os.Args[0], task, nil, func(s checksystem.Step) {
 				if !s.OK && failed == "" {
 					failed, details = s.Name, s.Details
 				}
@@ -119,8 +121,8 @@ func TestMissingKeyWarning(t *testing.T) {
 	t.Parallel()
 	for notFound, wantWarning := range map[string]bool{"[404]": false, "[410]": true} {
 		task := newTask(t, func(d string) string { return strings.Replace(d, "not_found: [404]", "not_found: "+notFound, 1) })
-		var read faultfree.Step
-		err := faultfree.Run(t.Context(), os.Args[0], task, nil, func(s faultfree.Step) {
+		var read checksystem.Step
+		err := checksystem.Run(t.Context(), os.Args[0], task, nil, func(s checksystem.Step) {
 			if s.Name == "read" {
 				read = s
 			}
@@ -135,8 +137,8 @@ func TestCheckKeepsReadyTimeout(t *testing.T) {
 	t.Parallel()
 	task := newTask(t, func(d string) string { return strings.Replace(d, "GET /health", "GET /missing", 1) })
 	task.ReadyTimeout = 500 * time.Millisecond
-	var steps []faultfree.Step
-	err := faultfree.Run(t.Context(), os.Args[0], task, nil, func(s faultfree.Step) { steps = append(steps, s) })
+	var steps []checksystem.Step
+	err := checksystem.Run(t.Context(), os.Args[0], task, nil, func(s checksystem.Step) { steps = append(steps, s) })
 	if err != nil || len(steps) != 1 || !strings.Contains(steps[0].Details, "not ready within 500ms") {
 		t.Errorf("steps %+v, want a start that is too slow: %v", steps, err)
 	}
@@ -155,7 +157,7 @@ func TestCheckNeedsPeers(t *testing.T) {
 			task.ReadyTimeout, task.SettleTimeout = 6*time.Second, 3*time.Second
 		}
 		var failures []string
-		err := faultfree.Run(t.Context(), os.Args[0], task, nil, func(s faultfree.Step) {
+		err := checksystem.Run(t.Context(), os.Args[0], task, nil, func(s checksystem.Step) {
 			if !s.OK {
 				failures = append(failures, s.Name+": "+s.Details)
 			}
@@ -174,7 +176,7 @@ func TestMeasure(t *testing.T) {
 	task := newTask(t, unchanged)
 	task.Clients, task.Time, task.DataDir = []int{1, 4}, 500*time.Millisecond, t.TempDir()
 	var all []metrics.Speed
-	err := faultfree.Run(t.Context(), os.Args[0], task, nil, func(m metrics.Speed) { all = append(all, m) })
+	err := checksystem.Run(t.Context(), os.Args[0], task, nil, func(m metrics.Speed) { all = append(all, m) })
 	if err != nil || len(all) != 2 {
 		t.Fatalf("%d measurements, want 2: %v", len(all), err)
 	}

@@ -1,4 +1,4 @@
-package systems_test
+package catalog_test
 
 import (
 	"context"

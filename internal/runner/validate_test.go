@@ -6,12 +6,12 @@ import (
 	"testing"
 	"time"
 
-	"chaosctl/faults"
-	"chaosctl/runner"
+	"chaosctl/faults/fault"
+	"chaosctl/internal/runner"
 )
 
 func TestValidateReturnsEveryError(t *testing.T) {
-	if err := campaign(t, nil).Validate(); err != nil {
+	if err := validate(campaign(t, nil)); err != nil {
 		t.Fatalf("a valid campaign: %v", err)
 	}
 	for field, change := range map[string]func(*runner.Campaign){
@@ -31,16 +31,16 @@ func TestValidateReturnsEveryError(t *testing.T) {
 		"out":            func(c *runner.Campaign) { c.Dir = "runs/x" },
 		"fault":          func(c *runner.Campaign) { c.Faults = nil },
 	} {
-		err := campaign(t, change).Validate()
+		err := validate(campaign(t, change))
 		var invalid *runner.FieldError
 		if !errors.As(err, &invalid) || invalid.Field != field {
 			t.Errorf("%s: got %v", field, err)
 		}
 	}
-	err := campaign(t, func(c *runner.Campaign) {
-		c.Cycles, c.Faults = 0, parse("pause(node=7)", "partition", "partition(for=500ms)")
-	}).Validate()
-	var parameter *faults.ParameterError
+	err := validate(campaign(t, func(c *runner.Campaign) {
+		c.Cycles, c.Faults = 0, []string{"pause(node=7)", "partition", "partition(for=500ms)"}
+	}))
+	var parameter *fault.ParameterError
 	if !errors.As(err, &parameter) {
 		t.Errorf("the error of the fault is not in %v", err)
 	}

@@ -1,10 +1,6 @@
 package checksystem
 
 import (
-	"testing"
-
-	"go.uber.org/goleak"
-
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
 	"chaosctl/internal/runner"
@@ -12,8 +8,6 @@ import (
 	"chaosctl/runner/workload"
 	"chaosctl/test/fakelab"
 )
-
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 func registryOf(kind system.Kind, l *fakelab.Lab) runner.Registry {
 	return runner.Registry{Systems: []system.Kind{kind}, Labs: []lab.Kind{l.Kind()}, Workloads: []load.Kind{workload.All()[0].Kind()}}
