@@ -36,7 +36,7 @@ func TestIndexHasEveryPage(t *testing.T) {
 func TestSourceNamesExistingPages(t *testing.T) {
 	t.Parallel()
 	mention := regexp.MustCompile(`(?:^|[\s"(])(docs/[\w/.-]+\.md)`)
-	for _, file := range trackedFiles(t, "*.go", "*.py", "*.yaml", "*.yml", "Makefile", "deploy", ":!server/*_test.go") {
+	for _, file := range trackedFiles(t, "*.go", "*.py", "*.yaml", "*.yml", "Makefile", "make", "deploy", ":!server/*_test.go") {
 		for _, match := range mention.FindAllStringSubmatch(readFile(t, file), -1) {
 			if _, err := os.Stat("../../" + match[1]); err != nil {
 				t.Errorf("%s: %v", file, err)

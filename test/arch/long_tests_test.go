@@ -34,7 +34,7 @@ func TestLongTestsAreUnambiguous(t *testing.T) {
 
 func TestWorkflowRunsEachLongPart(t *testing.T) {
 	t.Parallel()
-	parts := regexp.MustCompile(`(?m)^LONG_PARTS := (.+)`).FindStringSubmatch(readFile(t, "../../Makefile"))[1]
+	parts := regexp.MustCompile(`(?m)^LONG_PARTS := (.+)`).FindStringSubmatch(readMakefiles(t))[1]
 	if want := "part: [" + strings.ReplaceAll(parts, " ", ", ") + "]"; !strings.Contains(readFile(t, "../../.github/workflows/ci.yml"), want) {
 		t.Errorf("the workflow lacks %q", want)
 	}
@@ -42,7 +42,7 @@ func TestWorkflowRunsEachLongPart(t *testing.T) {
 
 func TestSomeWorkflowRunsEachTestTarget(t *testing.T) {
 	t.Parallel()
-	makefile := strings.ReplaceAll(readFile(t, "../../Makefile"), "\\\n", " ")
+	makefile := strings.ReplaceAll(readMakefiles(t), "\\\n", " ")
 	listed := func(variable string) []string {
 		return strings.Fields(regexp.MustCompile(`(?m)^` + variable + ` := (.+)`).FindStringSubmatch(makefile)[1])
 	}
@@ -52,11 +52,20 @@ func TestSomeWorkflowRunsEachTestTarget(t *testing.T) {
 			t.Errorf("the weekly workflow lacks %s", part)
 		}
 	}
-	withinOthers := []string{"test-unit", "test-quick", "test-smoke", "test-long", "test-weekly"}
+	withinOthers := []string{"test-unit", "test-smoke", "test-long", "test-weekly"}
 	run := slices.Concat(withinOthers, strings.Fields(readFile(t, "../../.ci/run")), listed("LONG_PARTS"), listed("WEEKLY_PARTS"))
 	for _, rule := range regexp.MustCompile(`(?m)^(test-[\w-]+):`).FindAllStringSubmatch(makefile, -1) {
 		if !slices.Contains(run, rule[1]) {
 			t.Errorf("no workflow runs %s: add it to WEEKLY_PARTS", rule[1])
 		}
 	}
+}
+
+func readMakefiles(t *testing.T) string {
+	t.Helper()
+	var text strings.Builder
+	for _, file := range trackedFiles(t, "Makefile", "make") {
+		text.WriteString(readFile(t, file))
+	}
+	return text.String()
 }
