@@ -14,7 +14,6 @@ import (
 	"sync"
 
 	"chaosctl/internal/input/bounded"
-	"chaosctl/internal/input/textfile"
 	"chaosctl/metrics"
 )
 
@@ -35,7 +34,7 @@ func Records(path string) iter.Seq2[metrics.Record, error] {
 		}
 		defer file.Close()
 		diagnoses := ReadDiagnoses(path)
-		for reader, first := bufio.NewReader(textfile.NewLenientReader(file)), 1; ; first += recordsPerBatch {
+		for reader, first := bufio.NewReader(storedReader(file)), 1; ; first += recordsPerBatch {
 			lines, readErr := readLines(reader, recordsPerBatch)
 			for i, line := range parseLines(lines) {
 				for _, r := range line.records {

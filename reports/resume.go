@@ -13,7 +13,6 @@ import (
 
 	"chaosctl/internal/input/bounded"
 	"chaosctl/internal/input/oldformat"
-	"chaosctl/internal/input/textfile"
 	"chaosctl/metrics"
 )
 
@@ -97,7 +96,7 @@ func removeUnfinished(dir string) error {
 // incomplete last line.
 func copyFinished(out io.Writer, records io.Reader) (interrupted []byte, err error) {
 	finished := bufio.NewWriter(out)
-	for lines := bufio.NewReader(textfile.NewLenientReader(records)); ; {
+	for lines := bufio.NewReader(storedReader(records)); ; {
 		line, err := bounded.Line(lines, bounded.MaxRecord)
 		if errors.Is(err, io.EOF) && json.Valid(line) { // an editor has removed the last line end
 			line, err = append(line, '\n'), nil

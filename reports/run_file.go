@@ -11,6 +11,9 @@ import (
 	"path"
 	"path/filepath"
 
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
+
 	"chaosctl/internal/input/oldformat"
 	"chaosctl/internal/input/textfile"
 	"chaosctl/metrics"
@@ -77,7 +80,7 @@ func ReadText(dir, name string) ([]byte, error) {
 		return nil, err
 	}
 	defer file.Close()
-	text, err := io.ReadAll(io.LimitReader(textfile.NewLenientReader(file), maxTextFile+1))
+	text, err := io.ReadAll(io.LimitReader(storedReader(file), maxTextFile+1))
 	switch {
 	case err != nil:
 		return nil, err
@@ -128,4 +131,10 @@ func readJSON(dir, name string, into any) error {
 		return fmt.Errorf("read %s: %w", filepath.Join(dir, name), err)
 	}
 	return nil
+}
+
+// storedReader applies the byte-order mark that an editor may have added to a file of chaosctl. The parser judges the other bytes:
+// a crash can tear the last line inside a character, or fill it with zeros.
+func storedReader(file io.Reader) io.Reader {
+	return transform.NewReader(file, unicode.BOMOverride(transform.Nop))
 }

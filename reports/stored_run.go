@@ -13,7 +13,6 @@ import (
 
 	"chaosctl/internal/input/faultexpr"
 	"chaosctl/internal/input/secret"
-	"chaosctl/internal/input/textfile"
 	"chaosctl/metrics"
 )
 
@@ -88,7 +87,7 @@ func (r *StoredRun) readRecords() error {
 		return fmt.Errorf("open the records: %w", err)
 	}
 	defer file.Close()
-	r.Records, err = metrics.ReadRecords(textfile.NewLenientReader(file))
+	r.Records, err = metrics.ReadRecords(storedReader(file))
 	diagnoses := ReadDiagnoses(r.Path)
 	for i, record := range r.Records {
 		r.Records[i] = record.WithDiagnoses(diagnoses)

@@ -62,7 +62,7 @@ func readNeeds(path string) []string {
 	var file struct {
 		Needs []string `yaml:"needs"`
 	}
-	text, err := textfile.ReadLenient(path, yamlfile.MaxSize)
+	text, err := textfile.Read(path, yamlfile.MaxSize)
 	if err != nil {
 		return nil
 	}

@@ -82,7 +82,7 @@ func watchError(got request.Response) error {
 		return &cluster.TooOldError{}
 	case got.Result.NotLeader:
 		return fmt.Errorf("%w: %w", cluster.ErrLeaderOnly, err)
-	case errors.Is(err, stream.ErrSyntax), errors.Is(err, stream.ErrEncoding):
+	case errors.Is(err, stream.ErrSyntax), stream.IsWrongEncoding(err):
 		return malformedEvents(err)
 	}
 	return err

@@ -35,24 +35,25 @@ func TestServersRefuseConfig(t *testing.T) {
 		text, want  string
 		onlyKeyless bool // with a key from elsewhere, the server starts
 	}{
-		"below a table":    {text: "db = 'm.db'\n\n[ttl]\nmid_ttl_secs = 9\napi_key = 's3cret'\n", want: `line 5: the setting "api_key" is unknown in the table "ttl"`},
-		"below scoring":    {text: "[scoring]\r\napi_key = 's3cret'\r\n", want: "line 2: "},
-		"array of tables":  {text: "[[a]]\nb = 1\n[[a]]\napi_key = 's3cret'\n", want: "line 4: "},
-		"inline table":     {text: "\nserver = {port = 1, apiKey = 's3cret'}\n", want: "line 2: "},
-		"dotted":           {text: "\n\napi.key = 's3cret'\n", want: "line 3: "},
-		"hyphen":           {text: "api-key = 's3cret'", want: `line 1: the setting "api-key" is unknown`},
-		"swapped letters":  {text: "api_kye = '''\ns3cret\n'''", want: `the setting "api_kye"`},
-		"plural":           {text: "api_keys = [\n's3cret',\n]", want: "line 1: "},
-		"twice":            {text: "api_key = 's3cret'\nAPI_KEY = ''", want: "line 2: "},
-		"name of variable": {text: "AI_MEMORY_API_KEY = 's3cret'", want: "line 1: ", onlyKeyless: true},
-		"name of flag":     {text: "api_key_file = 's3cret'", want: "line 1: ", onlyKeyless: true},
-		"token":            {text: "[auth]\ntoken = 's3cret'", want: "line 2: ", onlyKeyless: true},
-		"invalid TOML":     {text: "tier = 'smart'\napikey: s3cret\n", want: "line 2: invalid TOML"},
-		"wrong type":       {text: "[ttl]\nshort_ttl_secs = 's3cret'\n", want: "line 2: ttl.short_ttl_secs must be a whole number"},
-		"Latin-1":          {text: "api_key = 's3cret'\n# caf\xe9\n", want: "line 2: the byte 0xE9 is not valid UTF-8"},
-		"appended UTF-16":  {text: "# a\nk\x00=\x00", want: "line 2: the byte 0x00"},
-		"CR only":          {text: "# a\rapi_key = 's3cret'\r", want: "invalid TOML"},
-		"too long":         {text: strings.Repeat("#", 1<<20+1), want: "more than the limit of 1048576 bytes"},
+		"below a table":         {text: "db = 'm.db'\n\n[ttl]\nmid_ttl_secs = 9\napi_key = 's3cret'\n", want: `line 5: the setting "api_key" is unknown in the table "ttl"`},
+		"below scoring":         {text: "[scoring]\r\napi_key = 's3cret'\r\n", want: "line 2: "},
+		"array of tables":       {text: "[[a]]\nb = 1\n[[a]]\napi_key = 's3cret'\n", want: "line 4: "},
+		"inline table":          {text: "\nserver = {port = 1, apiKey = 's3cret'}\n", want: "line 2: "},
+		"dotted":                {text: "\n\napi.key = 's3cret'\n", want: "line 3: "},
+		"hyphen":                {text: "api-key = 's3cret'", want: `line 1: the setting "api-key" is unknown`},
+		"swapped letters":       {text: "api_kye = '''\ns3cret\n'''", want: `the setting "api_kye"`},
+		"plural":                {text: "api_keys = [\n's3cret',\n]", want: "line 1: "},
+		"twice":                 {text: "api_key = 's3cret'\nAPI_KEY = ''", want: "line 2: "},
+		"name of variable":      {text: "AI_MEMORY_API_KEY = 's3cret'", want: "line 1: ", onlyKeyless: true},
+		"name of flag":          {text: "api_key_file = 's3cret'", want: "line 1: ", onlyKeyless: true},
+		"token":                 {text: "[auth]\ntoken = 's3cret'", want: "line 2: ", onlyKeyless: true},
+		"invalid TOML":          {text: "tier = 'smart'\napikey: s3cret\n", want: "line 2: invalid TOML"},
+		"wrong type":            {text: "[ttl]\nshort_ttl_secs = 's3cret'\n", want: "line 2: ttl.short_ttl_secs must be a whole number"},
+		"Latin-1":               {text: "api_key = 's3cret'\n# caf\xe9\n", want: "line 2: the byte 0xE9 is not valid UTF-8"},
+		"UTF-16 without a mark": {text: "k\x00=\x00", want: "UTF-16 without a byte-order mark"},
+		"appended UTF-16":       {text: "# a\nk\x00=\x00", want: "line 2: the byte 0x00"},
+		"CR only":               {text: "# a\rapi_key = 's3cret'\r", want: "invalid TOML"},
+		"too long":              {text: strings.Repeat("#", 1<<20+1), want: "more than the limit of 1048576 bytes"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -92,7 +93,6 @@ func TestConfigEncodings(t *testing.T) {
 		"UTF-8 with BOM":    unicode.UTF8BOM,
 		"UTF-16LE with BOM": unicode.UTF16(unicode.LittleEndian, unicode.UseBOM),
 		"UTF-16BE with BOM": unicode.UTF16(unicode.BigEndian, unicode.UseBOM),
-		"UTF-16LE":          unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM),
 	} {
 		text, err := e.NewEncoder().String("# café\r\napi_key = \"s3cret\"\r\n")
 		if err != nil {

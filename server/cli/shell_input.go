@@ -2,7 +2,6 @@ package cli
 
 import (
 	"bufio"
-	"bytes"
 	"context"
 	"errors"
 	"io"
@@ -79,20 +78,8 @@ func (r *lineReader) readPlain(in io.Reader, out io.Writer) func() (string, erro
 		_, _ = io.WriteString(out, shellPrompt)
 		return func() {}
 	}
-	buffered := sync.OnceValue(func() *bufio.Reader { return decodeIfMarked(bufio.NewReader(in)) })
+	buffered := sync.OnceValue(func() *bufio.Reader { return bufio.NewReader(textfile.NewReader(in)) })
 	return func() (string, error) { return readLine(buffered()) }
-}
-
-// decodeIfMarked decodes input that may begin with a byte-order mark, or is UTF-16. Other input stays as it is, so that an
-// invalid line does not end the shell.
-func decodeIfMarked(in *bufio.Reader) *bufio.Reader {
-	if _, err := in.Peek(1); err != nil {
-		return in
-	}
-	if head, _ := in.Peek(min(in.Buffered(), 2)); head[0] >= 0xEF || bytes.IndexByte(head, 0) >= 0 {
-		return bufio.NewReader(textfile.NewReader(in))
-	}
-	return in
 }
 
 // readTerminal sets the terminal to raw mode only while it waits for a line, so that Ctrl-C interrupts commands.

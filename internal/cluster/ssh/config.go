@@ -91,7 +91,7 @@ func (c *config) read(file, includeDir string, depth int) error {
 	if file == os.DevNull || file == "none" {
 		return nil
 	}
-	text, err := textfile.ReadLenient(file, maxConfigSize)
+	text, err := textfile.Read(file, maxConfigSize)
 	if err != nil {
 		return fmt.Errorf("read the SSH configuration: %w", err)
 	}

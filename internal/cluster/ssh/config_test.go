@@ -129,7 +129,7 @@ func TestFilesAsEditorsSaveThem(t *testing.T) {
 		"UTF-16": func(text string) string {
 			return "\xff\xfe" + strings.Join(strings.Split(crlf(text), ""), "\x00") + "\x00"
 		},
-		"Latin-1": func(text string) string { return "# Andr\xe9\n" + strings.TrimSpace(text) },
+		"a comment": func(text string) string { return "# André\n" + strings.TrimSpace(text) },
 	} {
 		home := t.TempDir()
 		write(t, home+"/.ssh/known_hosts", save("[db]:2200 "+string(ssh.MarshalAuthorizedKey(signer.PublicKey()))))
@@ -159,8 +159,9 @@ func TestMistakesInKnownHostsNameTheFile(t *testing.T) {
 	dir := t.TempDir()
 	for file, want := range map[string]string{
 		write(t, dir+"/short", "\ndb ssh-ed25519\n"): dir + "/short:2",
-		write(t, dir+"/mixed", "# a\nd\x00b\x00"):    dir + "/mixed:2: the line is in UTF-16",
-		"/dev/zero": "/dev/zero: the file has more than the limit of 16777216 bytes",
+		write(t, dir+"/mixed", "# a\nd\x00b\x00"):    dir + "/mixed: line 2: the byte 0x00",
+		write(t, dir+"/latin", "# Andr\xe9"):         dir + "/latin: line 1: the byte 0xE9",
+		"/dev/zero":                                  "/dev/zero: the file has more than the limit of 16777216 bytes",
 	} {
 		if _, err := (Options{Config: os.DevNull, KnownHosts: file}).dial(t.Context(), "localhost", nil, 0); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)

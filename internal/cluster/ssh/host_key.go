@@ -56,15 +56,12 @@ func (k *knownKeys) load(files []string) error {
 	defer decoded.close()
 	k.sources = map[string]source{}
 	for _, file := range files {
-		text, err := textfile.ReadLenient(file, maxConfigSize)
+		text, err := textfile.Read(file, maxConfigSize)
 		if errors.Is(err, os.ErrNotExist) {
 			continue
 		}
 		if err != nil {
 			return err
-		}
-		if before, _, isMixed := strings.Cut(text, "\x00"); isMixed { // as after >> in PowerShell
-			return fmt.Errorf("%s:%d: the line is in UTF-16, or no text: save the file as UTF-8", file, strings.Count(before, "\n")+1)
 		}
 		path, err := decoded.add(file, text)
 		if err != nil {

@@ -140,7 +140,7 @@ func (l *login) readKey(file string, inAgent []ssh.Signer) (ssh.Signer, error) {
 }
 
 func readKeyFile(file string) ([]byte, error) {
-	text, err := textfile.ReadLenient(file, textfile.MaxKeyFile)
+	text, err := textfile.Read(file, textfile.MaxKeyFile)
 	return []byte(text), err
 }
 

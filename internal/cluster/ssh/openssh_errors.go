@@ -3,12 +3,11 @@ package ssh
 import (
 	"cmp"
 	"fmt"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"unicode"
-
-	"chaosctl/internal/input/textfile"
 )
 
 // explain returns the reason for a failed login, in the words of the built-in client where it has some.
@@ -16,8 +15,9 @@ func (o *openSSH) explain(stderr []string) error {
 	last := len(o.hops) - 1
 	var jumpLogs string
 	for i, jump := range o.hops[:last] {
-		log, _ := textfile.ReadLenient(jump.log, maxConfigSize) // without it, the last hop has a reason too
-		if log = o.files.restoreNames(log); strings.Contains(log, "stdio forwarding failed") {
+		output, _ := os.ReadFile(jump.log) // without it, the last hop has a reason too
+		log := o.files.restoreNames(string(output))
+		if strings.Contains(log, "stdio forwarding failed") {
 			return fmt.Errorf("cannot connect to %s: the jump host %s does not reach it, or forbids forwarding", o.hops[i+1].address(), jump.alias)
 		}
 		if err := jump.diagnose(log); err != nil {

@@ -53,11 +53,10 @@ func (m *memoryFiles) close() {
 // readable returns the path of a file, or that of a copy if ssh would not read it: for its encoding, its line ends, a forbidden
 // permission, or characters in its path that mean something in an option.
 func (m *memoryFiles) readable(path string, maxSize int64, forbidden fs.FileMode) (string, error) {
-	text, err := textfile.ReadLenient(path, maxSize)
+	text, err := textfile.Read(path, maxSize)
 	if err != nil {
 		return "", err
 	}
-	text = strings.ReplaceAll(text, "\r\n", "\n")
 	info, err := os.Stat(path)
 	if err == nil && info.Mode()&(fs.ModeType|forbidden) == 0 && info.Size() == int64(len(text)) && strings.HasSuffix(text, "\n") &&
 		regexp.MustCompile(`^[\w/.@+-]+$`).MatchString(path) {
@@ -81,7 +80,7 @@ func (o *openSSH) passConfig(h *hop) (err error) {
 		path, err = o.files.readable(path, maxConfigSize, 0)
 	case h.accountHome != "" && exists(inHome) && !exists(filepath.Join(h.accountHome, ".ssh/config")):
 		var text string
-		if text, err = textfile.ReadLenient(inHome, maxConfigSize); err == nil {
+		if text, err = textfile.Read(inHome, maxConfigSize); err == nil {
 			path, err = o.files.add(inHome, text+"\nMatch all\nInclude "+systemConfig+"\n")
 		}
 	default:

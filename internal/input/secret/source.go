@@ -72,7 +72,7 @@ func (s Source) Read() (string, error) {
 	var text string
 	path, err := userpath.Expand(s.File)
 	if err == nil {
-		text, err = textfile.ReadLenient(path, MaxSize)
+		text, err = textfile.Read(path, MaxSize)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return "", fmt.Errorf("read the var %s: %w", s.Name, err)

@@ -2,14 +2,14 @@
 package stream
 
 import (
-	"bufio"
 	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"strings"
+
+	"github.com/tmaxmax/go-sse"
 
 	"chaosctl/internal/input/bounded"
 )
@@ -48,52 +48,21 @@ type Event struct {
 	ID, Type, Data string
 }
 
-// Events passes on each server-sent event that has data, as the HTML standard defines them. It returns the first error of handle.
+// Events passes on each server-sent event whose data is not empty. It returns the first error of handle.
 func Events(in io.Reader, handle func(Event) error) error {
 	limited := &bounded.Reader{In: in, What: "an event with the comments before it", Limit: MaxMessage}
-	lines := bufio.NewScanner(limited)
-	lines.Buffer(nil, 2*MaxMessage) // the limit of the reader has the better error
-	lines.Split(splitLines())
-	var id, eventType string
-	var data strings.Builder
-	for lines.Scan() {
-		field, value, _ := strings.Cut(strings.TrimPrefix(lines.Text(), "\ufeff"), ":")
-		value = strings.TrimPrefix(value, " ")
-		switch {
-		case field == "id":
-			id = value
-		case field == "event":
-			eventType = value
-		case field == "data":
-			data.WriteString(value + "\n")
-		case len(lines.Bytes()) == 0:
-			if text, hasData := strings.CutSuffix(data.String(), "\n"); hasData {
-				limited.Reset() // not after comments, so that a flood of them meets the limit
-				if err := handle(Event{id, cmp.Or(eventType, "message"), text}); err != nil {
-					return err
-				}
-			}
-			eventType = ""
-			data.Reset()
+	config := &sse.ReadConfig{MaxEventSize: 2 * MaxMessage} // the limit of the reader has the better error
+	for event, err := range sse.Read(limited, config) {
+		if err != nil {
+			return err
+		}
+		if event.Data == "" {
+			continue
+		}
+		limited.Reset() // not after comments, so that a flood of them meets the limit
+		if err := handle(Event{event.LastEventID, cmp.Or(event.Type, "message"), event.Data}); err != nil {
+			return err
 		}
 	}
-	return lines.Err()
-}
-
-// splitLines accepts CR, LF and CRLF, and drops a last line that is cut off. It does not wait for the byte after a CR.
-func splitLines() bufio.SplitFunc {
-	followsCR := false
-	return func(data []byte, _ bool) (advance int, line []byte, _ error) {
-		start := 0
-		if followsCR && bytes.HasPrefix(data, []byte("\n")) {
-			start = 1
-		}
-		length := bytes.IndexAny(data[start:], "\r\n")
-		if length < 0 {
-			return 0, nil, nil
-		}
-		end := start + length
-		followsCR = data[end] == '\r'
-		return end + 1, data[start:end], nil
-	}
+	return nil
 }

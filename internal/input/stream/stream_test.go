@@ -15,8 +15,8 @@ import (
 
 func TestEvents(t *testing.T) {
 	t.Parallel()
-	const text = "\ufeffid: 1\ndata: a\ndata:b\n\n: comment\n\nevent: ping\n\ndata: c\n\nevent: put\nid: 2\ndata\n\ndata: cut off\n"
-	want := []Event{{"1", "message", "a\nb"}, {"1", "message", "c"}, {"2", "put", ""}}
+	const text = "\ufeffid: 1\ndata: a\ndata:b\n\n: comment\n\nevent: ping\n\ndata: c\n\nevent: put\nid: 2\ndata: d\n\ndata\n\ndata: cut off\n"
+	want := []Event{{"1", "message", "a\nb"}, {"1", "message", "c"}, {"2", "put", "d"}}
 	for _, end := range []string{"\n", "\r", "\r\n"} {
 		for _, wrap := range []func(io.Reader) io.Reader{iotest.OneByteReader, iotest.DataErrReader} {
 			var got []Event
@@ -79,24 +79,16 @@ func TestDecodePassesOnEachFlush(t *testing.T) {
 
 func TestDecodeNamesAWrongEncoding(t *testing.T) {
 	t.Parallel()
-	for _, encoding := range []string{"br", "made-up"} {
-		if _, err := Decode(strings.NewReader("\x0b\x01\x80[1]\x03"), encoding); !errors.Is(err, ErrEncoding) {
+	for _, encoding := range []string{"br", "made-up", "gzip", "deflate"} {
+		content, err := Decode(strings.NewReader("\x0b\x04\x80[1, 2, 3]\x03"), encoding)
+		if err == nil {
+			_, err = io.ReadAll(content)
+		}
+		if !IsWrongEncoding(err) {
 			t.Errorf("%s: %v", encoding, err)
 		}
 	}
 	if _, err := Decode(strings.NewReader(""), "gzip"); err != nil {
 		t.Errorf("an empty body: %v", err)
-	}
-}
-
-func TestDecodeIgnoresDeflateOnLatin1(t *testing.T) {
-	t.Parallel()
-	const body = "{\"n\": \"caf\xe9\"}"
-	content, err := Decode(strings.NewReader(body), "deflate")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got, err := io.ReadAll(content); err != nil || string(got) != body {
-		t.Errorf("got %q: %v", got, err)
 	}
 }

@@ -7,13 +7,16 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 // CheckScript explains why a script cannot be started. The kernel would only say that the script itself does not exist, or has a
 // wrong format. It leaves a file that cannot be read to the start.
 func CheckScript(path string) error {
-	raw := head(path)
-	text, _ := io.ReadAll(NewLenientReader(bytes.NewReader(raw))) // its last character may be cut
+	raw := head(path, interpreterBytes)
+	text := searchable(raw)
 	line, _, _ := strings.Cut(string(text), "\n")
 	rest, isScript := strings.CutPrefix(line, "#!")
 	words := strings.Fields(rest)
@@ -33,7 +36,7 @@ func CheckScript(path string) error {
 
 // CheckPlain refuses a byte-order mark and UTF-16 in a file that a library reads by itself.
 func CheckPlain(path string) error {
-	if problem := marking(head(path)); problem != "" {
+	if problem := marking(head(path, interpreterBytes)); problem != "" {
 		return fmt.Errorf("%s %s: %s", path, problem, plainRemedy)
 	}
 	return nil
@@ -43,18 +46,26 @@ const plainRemedy = "save it as UTF-8 without a byte-order mark"
 
 // marking says how the start of a text differs from plain UTF-8, or returns "".
 func marking(start []byte) string {
-	r := reader{raw: start, err: io.EOF}
-	switch r.start(); {
-	case r.order != nil:
+	switch {
+	case isUTF16(start):
 		return "is in UTF-16"
-	case len(r.raw) < len(start):
+	case bytes.HasPrefix(start, []byte("\ufeff")):
 		return "begins with a byte-order mark"
 	}
 	return ""
 }
 
-// head returns as much of a regular file as the kernel reads to find its interpreter.
-func head(path string) []byte {
+// interpreterBytes is the length of the start of a script in which the kernel looks for the interpreter.
+const interpreterBytes = 256
+
+// searchable applies the byte-order mark of a file that need not be text, such as a program.
+func searchable(start []byte) []byte {
+	text, _, _ := transform.Bytes(unicode.BOMOverride(transform.Nop), start) // it accepts all bytes
+	return text
+}
+
+// head returns the start of a regular file, or nil if it cannot be read.
+func head(path string, size int) []byte {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
 		return nil
 	}
@@ -63,7 +74,7 @@ func head(path string) []byte {
 		return nil
 	}
 	defer file.Close()
-	start := make([]byte, 256)
-	n, _ := file.Read(start)
+	start := make([]byte, size)
+	n, _ := io.ReadFull(file, start)
 	return start[:n]
 }

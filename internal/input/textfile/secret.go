@@ -1,8 +1,6 @@
 package textfile
 
 import (
-	"io"
-	"os"
 	"regexp"
 	"strings"
 )
@@ -18,13 +16,9 @@ var (
 
 // HasPrivateKey reports whether a file looks like a private key of SSH or TLS, or like the credentials of NATS.
 func HasPrivateKey(path string) bool {
-	const afterCertificates = 32 << 10 // bytes: the key may follow its chain
-	file, err := os.Open(path)
-	if err != nil {
-		return false
-	}
-	defer file.Close()
-	start, _ := io.ReadAll(io.LimitReader(NewLenientReader(file), afterCertificates)) // a file that cannot be read is not sent either
+	const afterCertificates = 64 << 10 // bytes: the key may follow its chain, also in UTF-16
+	// A file that cannot be read is not sent either.
+	start := searchable(head(path, afterCertificates))
 	return keyFileStart.Match(start) && keyLine.Match(start)
 }
 

@@ -2,12 +2,10 @@ package textfile_test
 
 import (
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"testing/iotest"
 
 	"chaosctl/internal/input/textfile"
 )
@@ -34,17 +32,6 @@ func TestPrivateKeysAsPeopleSaveThem(t *testing.T) {
 	} {
 		if got := textfile.HasPrivateKey(save(t, text)); got != want {
 			t.Errorf("%q: got %v, want %v", text, got, want)
-		}
-	}
-}
-
-func TestLenientReader(t *testing.T) {
-	for text, want := range map[string]string{
-		"\ufeffa\r\nb": "a\r\nb", wide("a\r\nb"): "a\nb", "caf\xe9\n\x00\x00": "caf\xe9\n\x00\x00", "a": "a", "": "",
-	} {
-		got, err := io.ReadAll(textfile.NewLenientReader(iotest.OneByteReader(strings.NewReader(text))))
-		if err != nil || string(got) != want {
-			t.Errorf("%q: got %q, %v, want %q", text, got, err, want)
 		}
 	}
 }

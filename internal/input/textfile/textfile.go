@@ -11,14 +11,7 @@ import (
 )
 
 // Read returns the text of a file of at most maxBytes, as Decode does. Its errors name the file.
-func Read(path string, maxBytes int64) (string, error) { return read(path, maxBytes, NewReader) }
-
-// ReadLenient is like Read, but decodes as NewLenientReader does.
-func ReadLenient(path string, maxBytes int64) (string, error) {
-	return read(path, maxBytes, NewLenientReader)
-}
-
-func read(path string, maxBytes int64, decoder func(io.Reader) io.Reader) (string, error) {
+func Read(path string, maxBytes int64) (string, error) {
 	f, err := os.Open(path) //nolint:gosec // the user names the file
 	if err != nil {
 		return "", err
@@ -31,15 +24,15 @@ func read(path string, maxBytes int64, decoder func(io.Reader) io.Reader) (strin
 	if int64(len(data)) > maxBytes {
 		return "", fmt.Errorf("%s: %w", path, &bounded.LimitError{What: "the file", Limit: int(maxBytes), Unit: "bytes"})
 	}
-	text, err := io.ReadAll(decoder(bytes.NewReader(data)))
+	text, err := Decode(data)
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", path, err)
 	}
-	return string(text), nil
+	return text, nil
 }
 
-// Decode converts UTF-8 or UTF-16 to UTF-8 without a byte-order mark, and CRLF to LF. It never drops or replaces
-// other bytes: the error names the first invalid one and its line. It does not quote the text, which may be a secret.
+// Decode converts UTF-8, or UTF-16 with a byte-order mark, to UTF-8 without a mark, and CRLF to LF. It never drops or replaces
+// other bytes: they cause an *EncodingError.
 func Decode(data []byte) (string, error) {
 	text, err := io.ReadAll(NewReader(bytes.NewReader(data)))
 	if err != nil {

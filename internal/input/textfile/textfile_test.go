@@ -21,12 +21,10 @@ func TestDecode(t *testing.T) {
 	for name, e := range map[string]encoding.Encoding{
 		"UTF-8":             unicode.UTF8,
 		"UTF-8 with BOM":    unicode.UTF8BOM,
-		"UTF-16LE":          unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM),
-		"UTF-16BE":          unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM),
 		"UTF-16LE with BOM": unicode.UTF16(unicode.LittleEndian, unicode.UseBOM),
 		"UTF-16BE with BOM": unicode.UTF16(unicode.BigEndian, unicode.UseBOM),
 	} {
-		for _, want := range []string{"", "a", "a = 1\n\nb = 2\n", "# é 語 😀 \ufffd \ufeff\tx\ry\n😀"} {
+		for _, want := range []string{"", "a", "a = 1\n\nb = 2\n", "# é 語 😀 \ufeff\tx\ry\n😀\r", strings.Repeat("😀語\n", 3000)} {
 			for _, newline := range []string{"\n", "\r\n"} {
 				data, err := e.NewEncoder().Bytes([]byte(strings.ReplaceAll(want, "\n", newline)))
 				if err != nil {
@@ -45,18 +43,24 @@ func TestDecode(t *testing.T) {
 
 func TestDecodeRefusesOtherBytes(t *testing.T) {
 	t.Parallel()
+	const (
+		nul    = "the byte 0x00 (NUL) is not text: this may be UTF-16 without a byte-order mark, or UTF-32"
+		broken = "the UTF-16 is invalid, or has the replacement character U+FFFD"
+	)
 	for data, want := range map[string]string{
-		"a\r\ncaf\xe9\n":                 "line 2: the byte 0xE9 is not valid UTF-8",
-		"\xef\xbb\xbfa\n\n\xe8\xaa":      "line 3: the byte 0xE8 is not valid UTF-8",
-		"ab\nc\x00d\x00":                 "line 2: the byte 0x00 (NUL) is not text",
-		"a\x00bc":                        "line 1: the byte 0x00 (NUL) is not text",
-		"a\x00\x00\x00":                  "line 1: the byte 0x00 (NUL) is not text",
-		"\xff\xfea\x00\n\x00b":           "line 2: the last byte 0x62 is not valid UTF-16",
-		"\xff\xfe\n\x00\x3d\xd8":         "line 2: the unpaired surrogate 0xD83D is not valid UTF-16",
-		"\xfe\xff\xd8\x3d\x00a":          "line 1: the unpaired surrogate 0xD83D is not valid UTF-16",
-		"\xfe\xff\xde\x00\xd8\x3d":       "line 1: the unpaired surrogate 0xDE00 is not valid UTF-16",
-		"\xff\xfe\x00\x00a\x00\x00\x00":  "UTF-32 is not supported",
-		"\x00\x00\xfe\xff\x00\x00\x00\n": "UTF-32 is not supported",
+		"a\r\ncaf\xe9\n":                       "line 2: the byte 0xE9 is not valid UTF-8",
+		"\xef\xbb\xbfa\n\n\xe8\xaa":            "line 3: the byte 0xE8 is not valid UTF-8",
+		strings.Repeat("語\r\n", 9999) + "\xfc": "line 10000: the byte 0xFC is not valid UTF-8",
+		"ab\nc\x00d\x00":                       "line 2: " + nul,
+		"a\x00b\x00":                           "line 1: " + nul,
+		"\x00a\x00b":                           "line 1: " + nul,
+		"a\x00\x00\x00":                        "line 1: " + nul,
+		"\xff\xfea\x00\n\x00b":                 "line 2: " + broken,
+		"\xff\xfe\n\x00\x3d\xd8":               "line 2: " + broken,
+		"\xfe\xff\xd8\x3d\x00a":                "line 1: " + broken,
+		"\xfe\xff\xde\x00\xd8\x3d":             "line 1: " + broken,
+		"\xff\xfe\x00\x00a\x00\x00\x00":        "line 1: " + nul,
+		"\x00\x00\xfe\xff\x00\x00\x00\n":       "line 1: " + nul,
 	} {
 		want += "; save the file as UTF-8"
 		if got, err := textfile.Decode([]byte(data)); got != "" || err == nil || err.Error() != want {
@@ -76,6 +80,7 @@ func TestRead(t *testing.T) {
 	}
 	for data, want := range map[string]string{
 		"\xef\xbb\xbfa\r\n": "a\n",
+		"\ufeff\ufffd":      "\ufffd",
 		"1234567":           path + ": the file has more than the limit of 6 bytes",
 		"\n\xff":            path + ": line 2: the byte 0xFF is not valid UTF-8; save the file as UTF-8",
 	} {

@@ -5,11 +5,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strings"
-	"unicode/utf8"
-
-	"github.com/goccy/go-yaml/lexer"
-	"github.com/goccy/go-yaml/token"
 
 	"chaosctl/cluster/custom"
 	"chaosctl/cluster/lab"
@@ -57,34 +52,11 @@ func readDescription(path string) (text, folder string, err error) {
 	if path, err = userpath.Expand(path); err != nil {
 		return "", "", err
 	}
-	if text, err = textfile.ReadLenient(path, custom.MaxFileSize); err != nil {
+	if text, err = textfile.Read(path, custom.MaxFileSize); err != nil {
 		return "", "", err
-	}
-	if text, err = textfile.Decode([]byte(repairComments(text))); err != nil {
-		return "", "", fmt.Errorf("%s: %w", path, err)
 	}
 	folder, err = filepath.Abs(filepath.Dir(path))
 	return text, folder, err
-}
-
-// repairComments replaces the bytes that are not UTF-8, up to the first one outside a comment. In a value, that would change what
-// the service gets.
-func repairComments(text string) string {
-	if utf8.ValidString(text) {
-		return text
-	}
-	end := 0
-	for _, t := range lexer.Tokenize(strings.ReplaceAll(text, "\r\n", "\n")) { // it reads each such byte as a RuneError
-		for range strings.Count(t.Value, string(utf8.RuneError)) {
-			next := end + max(0, strings.IndexRune(text[end:], utf8.RuneError))
-			_, size := utf8.DecodeRuneInString(text[next:])
-			if size == 1 && t.Type != token.CommentType {
-				return strings.ToValidUTF8(text[:end], "?") + text[end:]
-			}
-			end = next + size
-		}
-	}
-	return strings.ToValidUTF8(text, "?")
 }
 
 // withDescribed returns a registry with the system and the faults that the files of a campaign describe.

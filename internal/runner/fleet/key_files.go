@@ -37,7 +37,7 @@ func (a Access) fileOptions() (options []nats.Option, _ error) {
 }
 
 func readKeyFile(flag, path string) ([]byte, error) {
-	text, err := textfile.ReadLenient(path, textfile.MaxKeyFile)
+	text, err := textfile.Read(path, textfile.MaxKeyFile)
 	if err != nil {
 		return nil, fmt.Errorf("--%s: %w", flag, err)
 	}

@@ -36,7 +36,7 @@ func TestKeyFilesAsEditorsSaveThem(t *testing.T) {
 	for name, save := range map[string]func(string) string{
 		"BOM and CRLF": func(text string) string { return "\ufeff" + strings.ReplaceAll(text, "\n", "\r\n") },
 		"UTF-16":       func(text string) string { return "\xff\xfe" + strings.Join(strings.Split(text, ""), "\x00") + "\x00" },
-		"Latin-1":      func(text string) string { return "# Andr\xe9\n" + strings.TrimSpace(text) },
+		"a comment":    func(text string) string { return "# André\n" + strings.TrimSpace(text) },
 	} {
 		for file, text := range files {
 			if err := os.WriteFile(filepath.Join(home, file), []byte(save(text)), 0o600); err != nil {

@@ -134,7 +134,7 @@ type envelope struct {
 
 func ownError(stdout []byte) string {
 	var e envelope
-	_ = json.NewDecoder(textfile.NewLenientReader(bytes.NewReader(stdout))).Decode(&e) // a program that fails may print anything
+	_ = json.NewDecoder(textfile.NewReader(bytes.NewReader(stdout))).Decode(&e) // a program that fails may print anything
 	return shorten(e.Error, maxQuote)
 }
 

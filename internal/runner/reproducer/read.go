@@ -28,7 +28,7 @@ func Read(path string) (File, error) {
 	if err != nil {
 		return File{}, err
 	}
-	text, err := textfile.ReadLenient(path, yamlfile.MaxSize)
+	text, err := textfile.Read(path, yamlfile.MaxSize)
 	if err != nil {
 		return File{}, fmt.Errorf("read the reproducer: %w", err)
 	}

@@ -61,7 +61,7 @@ func (s Service) readPIDFile() ([]int, error) {
 	if !info.Mode().IsRegular() || info.Size() > maxPIDFile {
 		return nil, fmt.Errorf("it must be a regular file of at most %d MiB", maxPIDFile>>20)
 	}
-	text, err := textfile.ReadLenient(s.PIDFile, maxPIDFile)
+	text, err := textfile.Read(s.PIDFile, maxPIDFile)
 	if err != nil {
 		return nil, cmp.Or(errors.Unwrap(err), err)
 	}

@@ -6,9 +6,12 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 
 	"chaosctl/internal/input/secret"
-	"chaosctl/internal/input/textfile"
 )
 
 // learnUnnamed reads the files of the environment that no script names, because libraries load them of their own accord.
@@ -33,11 +36,14 @@ func (s *scripts) learnUnnamed() {
 
 // learn notes the credentials of a file that stays out, because the service may have logged them. It packs nothing, so it follows links.
 func (s *scripts) learn(file string) {
-	if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() {
+	if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() || info.Size() > maxScanned {
 		return
 	}
-	text, err := textfile.ReadLenient(file, maxScanned)
-	if err != nil || isBinary([]byte(text)) {
+	content, _ := os.ReadFile(file) //nolint:gosec // the campaign names the file
+	// A credential must be found whatever the other bytes are, so this does not use textfile.
+	text, _, _ := transform.String(unicode.BOMOverride(transform.Nop), string(content))
+	text = strings.ReplaceAll(text, "\r\n", "\n")
+	if isBinary([]byte(text)) {
 		return
 	}
 	a := s.archive

@@ -37,16 +37,18 @@ type Reader struct {
 	stack    []Value // elements of the open collections
 }
 
-// NewReader returns a reader of UTF-8 or UTF-16.
+// NewReader returns a reader of UTF-8, or of UTF-16 with a byte-order mark.
 func NewReader(in io.Reader) *Reader {
 	raw := bufio.NewReader(in)
+	head, _ := raw.Peek(2) // Next reports errors
+	isCompressed := string(head) == "\x1f\x8b"
 	r := &Reader{in: bufio.NewReaderSize(textfile.NewReader(raw), 1<<16), line: 1}
 	if file, ok := in.(fs.File); ok { // reading up to the limit would take long
 		if info, err := file.Stat(); err == nil && info.Size() > maxFileBytes {
 			r.fail("a file may have at most %d MiB", maxFileBytes>>20)
 		}
 	}
-	if head, _ := raw.Peek(2); string(head) == "\x1f\x8b" { // Next reports other errors
+	if isCompressed {
 		r.fail("the file is compressed: unpack it with gunzip")
 	}
 	return r

@@ -144,12 +144,12 @@ func (c Config) loadPeerCAs() (*x509.CertPool, error) {
 	if c.PeerCA == "" {
 		return nil, nil
 	}
-	text, err := readPEM(c.PeerCA)
+	text, err := readText(c.PeerCA)
 	if err != nil {
 		return nil, fmt.Errorf("failed to read the peer CA: %w", err)
 	}
 	pool := x509.NewCertPool()
-	if !pool.AppendCertsFromPEM(text) {
+	if !pool.AppendCertsFromPEM([]byte(text)) {
 		return nil, fmt.Errorf("%s holds no PEM certificate", c.PeerCA)
 	}
 	return pool, nil
@@ -167,9 +167,9 @@ func (c Config) loadClientCert() (*tls.Certificate, error) {
 }
 
 func loadCertificate(kind, certFile, keyFile string) (tls.Certificate, error) {
-	certText, certErr := readPEM(certFile)
-	keyText, keyErr := readPEM(keyFile)
-	cert, err := tls.X509KeyPair(certText, keyText)
+	certText, certErr := readText(certFile)
+	keyText, keyErr := readText(keyFile)
+	cert, err := tls.X509KeyPair([]byte(certText), []byte(keyText))
 	if err = cmp.Or(certErr, keyErr, err); err != nil {
 		return cert, fmt.Errorf("failed to load the %s %s with the key %s: %w", kind, certFile, keyFile, err)
 	}

@@ -23,13 +23,16 @@ func TestReadPEM(t *testing.T) {
 	for name, text := range map[string]string{
 		"joined files with marks": "\ufeff" + block + "\ufeff" + block,
 		"UTF-16":                  "\xff\xfe" + strings.Join(strings.Split(block+block, ""), "\x00") + "\x00",
-		"a name in Latin-1":       "friendlyName: caf\xe9\n" + block + block,
 	} {
-		data, err := readPEM(writeFile(t, text))
-		first, rest := pem.Decode(data)
+		data, err := readText(writeFile(t, text))
+		first, rest := pem.Decode([]byte(data))
 		if second, _ := pem.Decode(rest); err != nil || first == nil || second == nil {
 			t.Errorf("%s: no two blocks in %q, %v", name, data, err)
 		}
+	}
+	file := writeFile(t, "friendlyName: caf\xe9\n"+block)
+	if _, err := (Config{PeerCA: file}).loadPeerCAs(); err == nil || !strings.Contains(err.Error(), file+": line 1: the byte 0xE9") {
+		t.Errorf("a name in Latin-1: %v", err)
 	}
 }
 

@@ -104,7 +104,7 @@ func (p *process) run(cmd *exec.Cmd, log io.Writer) error {
 
 // read passes on the client's lines until its output ends or breaks the protocol.
 func (p *process) read(output io.Reader) error {
-	lines := bufio.NewReaderSize(textfile.NewLenientReader(output), 64<<10)
+	lines := bufio.NewReaderSize(textfile.NewReader(output), 64<<10)
 	for handle := p.handleGreeting; ; {
 		line, err := bounded.Line(lines, bounded.MaxPage)
 		if err == nil {

@@ -36,9 +36,12 @@ func decodeText(body, encoding string, limit int) (string, error) {
 	}
 	content, err := stream.Decode(strings.NewReader(body), encoding)
 	if err != nil {
-		return "", err
+		return "", stream.EncodingError(encoding, err)
 	}
 	text, err := io.ReadAll(io.LimitReader(content, int64(limit)+1))
+	if stream.IsWrongEncoding(err) {
+		return "", stream.EncodingError(encoding, err)
+	}
 	if err != nil {
 		return "", fmt.Errorf("the compressed response is damaged: %w", err)
 	}

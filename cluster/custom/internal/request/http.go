@@ -173,6 +173,9 @@ func sendHTTP(ctx context.Context, r *Request, t Transport, c Call, limit int) (
 		}
 	}
 	got, err := t.HTTP.Do(ctx, built)
+	if stream.IsWrongEncoding(err) {
+		err = stream.EncodingError(encodingOf(got.Header), err)
+	}
 	jar.store(c.Site, path, got.Header)
 	if got.Code >= http.StatusMultipleChoices { // the status suffices
 		err = nil
