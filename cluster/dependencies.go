@@ -1,8 +1,6 @@
 package cluster
 
-import (
-	"chaosctl/internal/sys/lifecycle"
-)
+import "chaosctl/internal/sys/lifecycle"
 
 // Dependent is a Server with nodes that cannot start without others.
 type Dependent interface {
@@ -18,9 +16,15 @@ func Dependencies(s Server, node int) []int {
 	return nil
 }
 
+// Planner is a Server that describes how its cluster starts and restarts.
+type Planner interface {
+	// PlanCluster precedes the first start.
+	PlanCluster(nodes []NodeConfig) (lifecycle.Plan, error)
+}
+
 // planOf returns the plan of a Planner, or else one with the dependencies of the nodes.
 func planOf(s Server, nodes []NodeConfig) (lifecycle.Plan, error) {
-	if planner, ok := s.(lifecycle.Planner[NodeConfig]); ok {
+	if planner, ok := s.(Planner); ok {
 		return planner.PlanCluster(nodes)
 	}
 	plan := lifecycle.Plan{Units: make([]lifecycle.Unit, len(nodes))}

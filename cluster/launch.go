@@ -5,13 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-
-	"chaosctl/internal/sys/lifecycle"
 )
 
 // launchedRun is a run that need not be ready yet.
 type launchedRun struct {
-	run    run
+	run    OwnRun
 	config NodeConfig
 	output interface{ Lines() []string }
 }
@@ -26,7 +24,7 @@ func (n *Node) launch(ctx context.Context, record func(launchedRun)) error {
 	output := newStartTail()
 	err := n.prepare(ctx, config)
 	if err == nil {
-		err = n.startCommand(ctx, config, io.MultiWriter(output, n.log, wrote), func(r run) { record(launchedRun{r, config, output}) })
+		err = n.startCommand(ctx, config, io.MultiWriter(output, n.log, wrote), func(r OwnRun) { record(launchedRun{r, config, output}) })
 	}
 	if err != nil {
 		return fmt.Errorf("start %s: %w", config.Label(), err)
@@ -34,7 +32,7 @@ func (n *Node) launch(ctx context.Context, record func(launchedRun)) error {
 	return nil
 }
 
-func (n *Node) startCommand(ctx context.Context, config NodeConfig, output io.Writer, record func(run)) error {
+func (n *Node) startCommand(ctx context.Context, config NodeConfig, output io.Writer, record func(OwnRun)) error {
 	leave := n.cluster.gate.enter(n)
 	defer leave()
 	n.mu.Lock()
@@ -58,8 +56,8 @@ func (n *Node) startCommand(ctx context.Context, config NodeConfig, output io.Wr
 }
 
 // accompany watches a container from its start to its end.
-func (n *Node) accompany(r run) {
-	_ = lifecycle.While(context.Background(), r, func(ctx context.Context) error {
+func (n *Node) accompany(r OwnRun) {
+	_ = WhileRunning(context.Background(), r, func(ctx context.Context) error {
 		if processOf(r).awaitContainer() {
 			n.startedOnce.Do(func() { close(n.started) })
 			n.unit.Watch(ctx)
@@ -81,20 +79,20 @@ func (n *Node) checkCanStartLocked() error {
 // awaitReady returns an *ExitedError or a *NotReadyError unless a run becomes ready. It can kill a run that is late.
 func (n *Node) awaitReady(ctx context.Context, launched launchedRun, kills bool) error {
 	r, config := launched.run, launched.config
-	err := lifecycle.While(ctx, r, func(ctx context.Context) error {
+	err := WhileRunning(ctx, r, func(ctx context.Context) error {
 		if owner, ok := n.runtime.(portOwner); ok {
 			if err := owner.AwaitOwnPort(ctx, config); err != nil {
 				return err
 			}
 		}
-		return lifecycle.CompleteStart(ctx, n.system, config, RunFunc(n.run))
+		return CompleteStart(ctx, n.system, config, n.run)
 	})
-	if err == nil && !lifecycle.HasExited(r) {
+	if err == nil && !HasExited(r) {
 		if err = r.MarkReady(ctx); err == nil {
 			return nil
 		}
 	}
-	if lifecycle.HasExited(r) {
+	if HasExited(r) {
 		exit, _ := r.Exit()
 		return r.Explain(&ExitedError{Node: config.Index, Roles: config.Roles, Status: exit.Status, Output: launched.output.Lines()})
 	}

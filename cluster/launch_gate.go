@@ -46,7 +46,7 @@ func hasGatedDisk(n *Node) bool { return n.unit.Policy.Lasts() || len(n.unit.Gue
 // vacate is Controls.Vacate.
 func (g *launchGate) vacate(n *Node) (awaitEnds, release func()) {
 	release = g.hold()
-	var killed []run
+	var killed []OwnRun
 	for _, user := range diskUsers(n) {
 		if r := user.runs.Newest(); r != nil {
 			_ = r.Signal(syscall.SIGKILL) // it may have ended

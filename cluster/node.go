@@ -23,7 +23,7 @@ type Node struct {
 	system  Server
 	runtime Runtime
 	log     *nodelog.Log
-	runs    lifecycle.Runs[run, Exit]
+	runs    Runs[OwnRun]
 	cluster *Cluster
 
 	unit        lifecycle.Unit
@@ -96,7 +96,7 @@ func (n *Node) controls() lifecycle.Controls {
 func (n *Node) Kill(ctx context.Context) error {
 	n.supervisor.release()
 	r := n.runs.Newest()
-	if r == nil || lifecycle.HasExited(r) {
+	if r == nil || HasExited(r) {
 		return nil
 	}
 	if err := r.Signal(syscall.SIGKILL); err != nil && !errors.Is(err, os.ErrProcessDone) {

@@ -17,7 +17,6 @@ import (
 
 	"chaosctl/internal/sys/cgroup"
 	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/internal/sys/procs"
 	"chaosctl/internal/sys/wait"
 )
@@ -314,7 +313,7 @@ func (p *Process) Exit() (Exit, bool) {
 }
 
 // running reports whether the node has not ended. A nil Process does not run.
-func (p *Process) running() bool { return p != nil && !lifecycle.HasExited(p) }
+func (p *Process) running() bool { return p != nil && !HasExited(p) }
 
 // Signal sends a signal to every process of the node. It returns os.ErrProcessDone if none is left.
 // A process that is forked meanwhile may miss any signal except SIGKILL.

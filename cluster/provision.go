@@ -6,8 +6,6 @@ import (
 	"io"
 	"os"
 	"os/exec"
-
-	"chaosctl/internal/sys/lifecycle"
 )
 
 // RunFunc runs a command on the host of a node and in its network, and waits for its end. It kills the command when ctx ends.
@@ -40,7 +38,7 @@ func (n *Node) prepare(ctx context.Context, config NodeConfig) error {
 	if err := os.MkdirAll(config.Dir, 0o755); err != nil {
 		return fmt.Errorf("create its data directory: %w", err)
 	}
-	if remote, ok := n.runtime.(lifecycle.Remote[Exit]); ok && config.HasRun {
+	if remote, ok := n.runtime.(RemoteRuntime); ok && config.HasRun {
 		err = remote.Refresh(ctx, config.Index)
 	}
 	if p, ok := n.system.(Provisioner); ok && err == nil {

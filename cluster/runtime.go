@@ -36,19 +36,17 @@ type controlOwner interface {
 	SetControls(node int, controls lifecycle.Controls)
 }
 
-type run = lifecycle.OwnRun[Exit]
-
 // localRun is a run on this host. It keeps the methods that only Node needs out of the API of Process.
 type localRun struct{ *Process }
 
 // processOf returns nil unless there is a run on this host.
-func processOf(r run) *Process {
+func processOf(r OwnRun) *Process {
 	local, _ := r.(localRun)
 	return local.Process
 }
 
-func startRun(ctx context.Context, runtime Runtime, node int, cmd *exec.Cmd) (run, error) {
-	if remote, ok := runtime.(lifecycle.Remote[Exit]); ok {
+func startRun(ctx context.Context, runtime Runtime, node int, cmd *exec.Cmd) (OwnRun, error) {
+	if remote, ok := runtime.(RemoteRuntime); ok {
 		err := runtime.Start(ctx, node, cmd)
 		return remote.Newest(node), err
 	}

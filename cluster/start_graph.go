@@ -38,7 +38,7 @@ type unitStart struct {
 // that, or else at the end.
 func (c *Cluster) startInOrder(ctx context.Context) error {
 	isNew := c.nodes[0].runs.Newest() == nil
-	if hooks, ok := c.nodes[0].system.(lifecycle.Hooks[NodeConfig, RunFunc]); ok && isNew {
+	if hooks, ok := c.nodes[0].system.(StartHooks); ok && isNew {
 		hooks.BeginCluster()
 	}
 	g := &startGraph{isNew: isNew}

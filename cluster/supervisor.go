@@ -164,7 +164,7 @@ func (s *supervisor) IsRestarting() bool {
 		return false
 	}
 	a := s.attempts[len(s.attempts)-1]
-	if lifecycle.HasExited(a.run) {
+	if HasExited(a.run) {
 		return a.isRepeated()
 	}
 	return a.restarts > 0 && a.ready.IsZero()

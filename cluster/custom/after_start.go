@@ -8,17 +8,14 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/custom/internal/request"
 	"chaosctl/internal/sys/joined"
-	"chaosctl/internal/sys/lifecycle"
 )
 
-type startHooks = lifecycle.Hooks[cluster.NodeConfig, cluster.RunFunc]
+var _ cluster.StartHooks = (*adapter)(nil)
 
-var _ startHooks = (*adapter)(nil)
-
-// BeginCluster implements lifecycle.Hooks.
+// BeginCluster implements cluster.StartHooks.
 func (s starter) BeginCluster() { s.state.reset() }
 
-// AfterStart implements lifecycle.Hooks.
+// AfterStart implements cluster.StartHooks.
 func (s starter) AfterStart(ctx context.Context, n cluster.NodeConfig, run cluster.RunFunc) error {
 	if s.awaitsSetup(n) {
 		s.state.postpone(postponedStart{node: n, run: run, needs: s.neededValues(n)})

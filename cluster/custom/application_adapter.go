@@ -15,7 +15,6 @@ import (
 	"chaosctl/cluster/custom/internal/login"
 	"chaosctl/cluster/custom/internal/request"
 	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/steps"
 	"chaosctl/runner/load"
 	"chaosctl/runner/load/application"
 )
@@ -101,7 +100,7 @@ func (a applicationAdapter) Perform(ctx context.Context, n cluster.NodeConfig, c
 	result := a.performSteps(ctx, n, c, p, sent)
 	data := string(jq.AsJSON(a.redactor.LearnedText(p.seen.String())))
 	isUnknown := result.Outcome == cluster.Unknown
-	mayBeRetried := o.Retries > 0 && (isUnknown || p.fork != nil) || steps.Observer(ctx) != nil
+	mayBeRetried := o.Retries > 0 && (isUnknown || p.fork != nil) || application.StepObserver(ctx) != nil
 	if mayBeRetried && result.Outcome != cluster.Acknowledged {
 		p.fork = cmp.Or(p.fork, client.Fork(n.Index))
 		p.seen.Attempts = append(slices.Clip(p.seen.Attempts), p.seen.Steps[p.step])
@@ -167,7 +166,7 @@ func (a applicationAdapter) performSteps(ctx context.Context, n cluster.NodeConf
 			break
 		}
 		p.hasChanged = p.hasChanged || !step.IsRead() && !o.IsRead
-		if between := steps.Observer(ctx); between != nil && p.step+1 < len(o.steps) {
+		if between := application.StepObserver(ctx); between != nil && p.step+1 < len(o.steps) {
 			between()
 		}
 	}

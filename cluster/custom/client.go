@@ -137,9 +137,6 @@ func (a *clientAdapter) Delete(ctx context.Context, n cluster.NodeConfig, d clus
 	return a.ledger.record("delete", d.ID, "", func() cluster.WriteResult { return a.program.Delete(ctx, n.Index, d.ID, d.Sent) })
 }
 
-// CanSwap reports whether the client has compare-and-set.
-func (a *clientAdapter) CanSwap() bool { return a.program != nil && a.program.Offers("swap") }
-
 // Swap implements cluster.Swapper.
 func (a *clientAdapter) Swap(ctx context.Context, n cluster.NodeConfig, s cluster.Swap) cluster.WriteResult {
 	return a.ledger.record("write", s.ID, s.Value, func() cluster.WriteResult { return a.program.Swap(ctx, n.Index, s) })

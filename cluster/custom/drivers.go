@@ -45,7 +45,7 @@ func checkDrivers(d *Definition, s *service, m *mistakes) {
 // driverRunner runs the drivers of a description.
 type driverRunner struct{ *session }
 
-// Drivers implements cycle.DriverRunner.
+// Drivers implements application.DriverRunner.
 func (d driverRunner) Drivers() (all []history.Driver) {
 	for _, name := range slices.Sorted(maps.Keys(d.requests.drivers)) {
 		r := d.requests.drivers[name]
@@ -55,7 +55,7 @@ func (d driverRunner) Drivers() (all []history.Driver) {
 	return all
 }
 
-// RunDriver implements cycle.DriverRunner.
+// RunDriver implements application.DriverRunner.
 func (d driverRunner) RunDriver(ctx context.Context, n cluster.NodeConfig, name string) history.DriverRun {
 	r := d.requests.drivers[name].Request
 	began := time.Now()

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"chaosctl/cluster/custom"
-	"chaosctl/internal/runner/cycle"
+	"chaosctl/runner/load/application"
 )
 
 func TestRunsOfDrivers(t *testing.T) {
@@ -18,7 +18,7 @@ drivers:
   endless: {command: sleep 1000, timeout: 10ms}
   missing: ./missing`, "127.0.0.1:1")
 	for name, want := range map[string]string{"accepted": "||", "loud": "y\ncrossed|exit status 99|", "endless": "||it did not finish", "missing": "||it did not start"} {
-		r := system.(cycle.DriverRunner).RunDriver(t.Context(), node, name)
+		r := system.(application.DriverRunner).RunDriver(t.Context(), node, name)
 		if r.Passed != (name == "accepted") || len(r.Detail) > 2048 || !strings.Contains(r.Detail+"|"+r.Error+"|"+r.Problem, want) {
 			t.Errorf("%s: %+v", name, r)
 		}

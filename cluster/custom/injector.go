@@ -99,7 +99,7 @@ func (i *injector) Inject(ctx context.Context, t fault.Target) (fault.Injection,
 		steps: i.steps, session: newSession(i.service, 0), node: node, variables: i.variables(t.Configs[node.Number]),
 		run: func(ctx context.Context, cmd *exec.Cmd) error { return t.Run(ctx, node.Number, cmd) },
 	}
-	if adapter, ok := t.Server.(interface{ shareWith(other *session) }); ok {
+	if adapter, ok := t.Server.(sessionSharer); ok {
 		adapter.shareWith(on.session)
 		on.variables = on.session.state.addValues(on.variables)
 	}
@@ -225,3 +225,6 @@ func (n *nodeSteps) undo(ctx context.Context) error {
 	}
 	return nil
 }
+
+// sessionSharer is the adapter of a description, whose values and clients a fault file uses too.
+type sessionSharer interface{ shareWith(other *session) }

@@ -10,7 +10,6 @@ import (
 	"chaosctl/internal/cluster/attach"
 	"chaosctl/internal/cluster/guarantee"
 	"chaosctl/internal/input/secret"
-	"chaosctl/internal/sys/suite"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load/application"
 )
@@ -18,9 +17,9 @@ import (
 // nodesOnly hides the methods of an adapter that workloads look for.
 type nodesOnly struct {
 	attach.Server
-	startHooks
+	cluster.StartHooks
 	secret.Learner
-	suite.Provider[cluster.NodeConfig]
+	cluster.SuiteProvider
 }
 
 // kindOf returns the described service for a registry.

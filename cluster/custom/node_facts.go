@@ -23,9 +23,6 @@ func (f nodeFacts) DependsOn(node int) (nodes []int) {
 	return nodes
 }
 
-// TmpChoice returns the key tmp, for privatetmp.ChoiceOf.
-func (f nodeFacts) TmpChoice() string { return f.topology.tmp }
-
 // Aliases returns the host names of each node and then of each job, or nil without a Compose file. The sandbox serves them by DNS.
 func (f nodeFacts) Aliases() (all [][]string) {
 	c := f.topology.compose
@@ -42,12 +39,18 @@ func (f nodeFacts) Aliases() (all [][]string) {
 	return all
 }
 
-// StopGrace returns the stop_grace_period of a node, or 0.
-func (f nodeFacts) StopGrace(node int) time.Duration {
-	if c := f.topology.compose; c != nil {
-		return c.project.Service(f.topology.roles.Of(node).Name).StopGrace
+// stopGraces returns the stop_grace_period of each node of a Compose file.
+func (t *topology) stopGraces() map[int]time.Duration {
+	if t.compose == nil {
+		return nil
 	}
-	return 0
+	graces := map[int]time.Duration{}
+	for _, role := range t.roles {
+		for _, node := range t.roles.Members(role.Name) {
+			graces[node] = t.compose.project.Service(role.Name).StopGrace
+		}
+	}
+	return graces
 }
 
 // SparedData names the mounts of a node that a fault of some disks has spared, or returns "". It reports whether they were written to

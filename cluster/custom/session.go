@@ -147,8 +147,27 @@ func (s *session) report(v expand.Variables, awaited string) {
 	}
 }
 
-// LacksKeys reports whether the service has no way to write and read rows. With a persistent client, the result is valid after Connect.
-func (s *session) LacksKeys() bool {
+// Facts implements cluster.Described.
+func (s *session) Facts() cluster.Facts {
+	r := s.requests
+	lacks := func(described *request.Request, operation string) bool {
+		return described == nil && (s.program == nil || !s.program.Offers(operation))
+	}
+	return cluster.Facts{
+		IsDescribed:   true,
+		LacksKeys:     s.lacksKeys(),
+		LacksRead:     lacks(r.read, "get"),
+		LacksDelete:   lacks(r.delete, "delete"),
+		LacksSwap:     lacks(r.swap, "swap"),
+		HasOnlyQueues: s.hasQueues && lacks(r.write, "put"),
+		HasLedger:     s.ledger.isUsed,
+		Tmp:           s.topology.tmp,
+		StopGrace:     s.topology.stopGraces(),
+	}
+}
+
+// lacksKeys reports whether the service has no way to write and read rows.
+func (s *session) lacksKeys() bool {
 	r := s.requests
 	switch {
 	case s.driver == nil:
@@ -159,25 +178,4 @@ func (s *session) LacksKeys() bool {
 		return !s.program.Offers("get") && !s.program.Offers("list")
 	}
 	return len(r.operations)+len(r.acquire) > 0 && !s.program.Offers("put")
-}
-
-// Offers reports whether the connected service has the optional operation read or delete.
-func (s *session) Offers(operation string) bool {
-	switch {
-	case operation == "read" && s.program != nil:
-		return s.program.Offers("get")
-	case operation == "read":
-		return s.requests.read != nil
-	case s.program != nil:
-		return s.program.Offers(operation)
-	}
-	return s.requests.delete != nil
-}
-
-// HasLedger reports whether an invariant compares the data with the changes that clients have sent.
-func (s *session) HasLedger() bool { return s.ledger.isUsed }
-
-// HasOnlyQueues reports whether the connected service has queues and cannot write keys.
-func (s *session) HasOnlyQueues() bool {
-	return s.hasQueues && s.requests.write == nil && (s.program == nil || !s.program.Offers("put"))
 }

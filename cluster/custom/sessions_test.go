@@ -11,7 +11,6 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/internal/input/secret"
 	"chaosctl/internal/runner/cycle"
-	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 	"chaosctl/runner/load/application"
@@ -161,12 +160,12 @@ operations: {o: "PUT /{{.Values.key}}"}`, func(w http.ResponseWriter, r *http.Re
 	})
 	start := func(hasRun bool) {
 		app.node.HasRun = hasRun
-		if err := lifecycle.CompleteStart(t.Context(), app.system, app.node, cluster.RunFunc(nil)); err != nil {
+		if err := cluster.CompleteStart(t.Context(), app.system, app.node, nil); err != nil {
 			t.Fatal(err)
 		}
 	}
 	for range 2 {
-		app.system.(lifecycle.Hooks[cluster.NodeConfig, cluster.RunFunc]).BeginCluster()
+		app.system.(cluster.StartHooks).BeginCluster()
 		start(false)
 		if err := app.system.(cluster.Provisioner).Setup(t.Context(), app.node, nil); err != nil {
 			t.Fatal(err)

@@ -16,9 +16,9 @@ import (
 	"chaosctl/metrics/history"
 )
 
-var _ lifecycle.Planner[cluster.NodeConfig] = (*adapter)(nil)
+var _ cluster.Planner = (*adapter)(nil)
 
-// PlanCluster implements lifecycle.Planner.
+// PlanCluster implements cluster.Planner.
 func (s starter) PlanCluster(nodes []cluster.NodeConfig) (plan lifecycle.Plan, err error) {
 	s.containers.reset()
 	if s.topology.compose != nil {

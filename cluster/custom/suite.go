@@ -9,7 +9,6 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/custom/internal/expand"
-	"chaosctl/internal/sys/suite"
 )
 
 // upSection adjusts what the command of chaosctl up finds.
@@ -30,13 +29,13 @@ func checkUp(s *service, m *mistakes) {
 	}
 }
 
-// suiteProvider implements suite.Provider.
+// suiteProvider implements cluster.SuiteProvider.
 type suiteProvider struct{ *session }
 
-var _ suite.Provider[cluster.NodeConfig] = (*adapter)(nil)
+var _ cluster.SuiteProvider = (*adapter)(nil)
 
-// SuitePorts implements suite.Provider.
-func (p suiteProvider) SuitePorts(nodes int) (ports []suite.Port) {
+// SuitePorts implements cluster.SuiteProvider.
+func (p suiteProvider) SuitePorts(nodes int) (ports []cluster.SuitePort) {
 	t := p.topology
 	for node := range nodes {
 		section, _ := t.node(node)
@@ -45,17 +44,17 @@ func (p suiteProvider) SuitePorts(nodes int) (ports []suite.Port) {
 			service := t.compose.project.Service(t.roles.Of(node).Name)
 			own = append(own, service.Ports...)
 			for _, m := range service.Mappings {
-				ports = append(ports, suite.Port{Local: m.Host, Node: node, Target: m.Container, IsUDP: m.IsUDP, IsPublished: true})
+				ports = append(ports, cluster.SuitePort{Local: m.Host, Node: node, Target: m.Container, IsUDP: m.IsUDP, IsPublished: true})
 			}
 		}
 		for _, port := range own {
-			ports = append(ports, suite.Port{Local: port, Node: node, Target: port})
+			ports = append(ports, cluster.SuitePort{Local: port, Node: node, Target: port})
 		}
 	}
 	return ports
 }
 
-// RedisNodes implements suite.Provider.
+// RedisNodes implements cluster.SuiteProvider.
 func (p suiteProvider) RedisNodes(nodes int) (found []int) {
 	for node := range nodes {
 		if section, _ := p.topology.node(node); section.system == redisSystem {
@@ -65,7 +64,7 @@ func (p suiteProvider) RedisNodes(nodes int) (found []int) {
 	return found
 }
 
-// SuiteVariables implements suite.Provider.
+// SuiteVariables implements cluster.SuiteProvider.
 func (p suiteProvider) SuiteVariables(primary cluster.NodeConfig) (env []string, err error) {
 	texts := p.topology.up.Env
 	v := p.variables(primary)

@@ -47,7 +47,7 @@ var _ cluster.Feed = (*adapter)(nil)
 
 // FeedSettings implements cluster.Feed.
 func (a feedAdapter) FeedSettings() cluster.FeedSettings {
-	return cluster.FeedSettings{IsOffered: a.requests.events != nil, HasDeletes: a.Offers("delete"), MayRepeat: a.mayRepeatEvents}
+	return cluster.FeedSettings{IsOffered: a.requests.events != nil, HasDeletes: !a.Facts().LacksDelete, MayRepeat: a.mayRepeatEvents}
 }
 
 // Position implements cluster.Feed.

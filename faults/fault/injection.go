@@ -23,6 +23,8 @@ type Injection interface {
 	Heal(ctx context.Context) error
 	// Window returns the evidence so far. It is complete after Heal.
 	Window() history.FaultWindow
+	// Done returns a channel that is closed if the fault needs no more of its time. It is nil for most faults.
+	Done() <-chan struct{}
 }
 
 // Active returns the Injection of a fault that is in place now. The window needs no times. It names the Nodes, and is Effective
@@ -91,6 +93,9 @@ func (i *injection) Window() history.FaultWindow {
 	}
 	return w
 }
+
+// Done implements Injection.
+func (*injection) Done() <-chan struct{} { return nil }
 
 // Heal implements Injection.
 func (i *injection) Heal(ctx context.Context) error {

@@ -56,6 +56,8 @@ type Spec struct {
 	Steps bool
 	// Action marks maintenance that a healthy service gets, such as a compaction. It conflicts with nothing.
 	Action bool
+	// SteadyLoad keeps the clients of a chain from resting during the round, because the fault waits for a request.
+	SteadyLoad bool
 }
 
 // Needs says where a fault can be injected.
@@ -111,10 +113,16 @@ type DiskLoser interface {
 	DisksLost(quorum int) int
 }
 
-// Coverer has a coverage that depends on its parameters.
-type Coverer interface {
-	// Coverage replaces that of the Spec.
-	Coverage() Coverage
+// Refiner has a Spec that depends on its parameters.
+type Refiner interface {
+	// RefineSpec changes a copy of the kind's Spec. It must not write into the slices, which both share.
+	RefineSpec(s *Spec)
+}
+
+// DataUser overrides the search's guess whether a fault needs data, which follows from the Spec and from DiskLoser.
+type DataUser interface {
+	// NeedsData reports whether the fault tests nothing on a node without data.
+	NeedsData() bool
 }
 
 // Outlaster may stay in place while the nodes recover from the other faults of its round, like a slow link.

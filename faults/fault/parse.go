@@ -50,13 +50,10 @@ func (k Kind) build(c faultexpr.Fault) (Fault, error) {
 	}
 	f.Text, f.values = p.format()
 	f.Duration, f.nodes = p.durations[durationName], p.nodes
-	if coverer, ok := f.Injector.(Coverer); ok {
-		f.Spec.Coverage = coverer.Coverage()
-	}
 	if outlaster, ok := f.Injector.(Outlaster); ok {
 		f.UntilSettled = outlaster.LastsUntilSettled()
 	}
-	if refiner, ok := f.Injector.(interface{ RefineSpec(*Spec) }); ok { // a built-in fault that restarts nodes only with some parameters
+	if refiner, ok := f.Injector.(Refiner); ok {
 		refiner.RefineSpec(&f.Spec)
 	}
 	f.Spec.Needs.Lab = append(slices.Clip(f.Spec.Needs.Lab), p.needs...)

@@ -18,7 +18,8 @@ func (w Workload) Kind() load.Kind {
 
 func (w Workload) start(env load.Env) (load.Workload, error) {
 	system, ok := env.Server.(cluster.System)
-	if described, isDescribed := system.(interface{ LacksKeys() bool }); !ok || isDescribed && described.LacksKeys() {
+	facts := cluster.FactsOf(env.Server)
+	if !ok || facts.LacksKeys {
 		return load.Workload{}, errors.New("the system stores no rows")
 	}
 	o := Options{
@@ -29,10 +30,8 @@ func (w Workload) start(env load.Env) (load.Workload, error) {
 		o.Fields = store.Fields()
 	}
 	_, o.CanRead = system.(cluster.RowReader)
-	_, o.CanSwap = system.(cluster.Swapper)
-	if lasting, ok := system.(interface{ CanSwap() bool }); ok { // only the running client of a description knows it
-		o.CanSwap = lasting.CanSwap()
-	}
+	_, isSwapper := system.(cluster.Swapper)
+	o.CanSwap = isSwapper && !facts.LacksSwap
 	plan, err := NewPlan(o)
 	if err != nil {
 		return load.Workload{}, err

@@ -35,20 +35,21 @@ func (c *rowChecks) checklist(check load.Check) load.Checklist {
 		return c.spare.create(ctx, node, check.Namespace)
 	}}
 	steps := []load.Step{{Operation: writeName, Try: check.Probe, IsProven: true, IsSampled: true}}
-	system, isDescribed := c.rows.system.(described)
+	facts := cluster.FactsOf(c.rows.system)
+	isDescribed := facts.IsDescribed // only then are operations required, because the methods of an adapter in Go may be stubs
 	if check.IsBrief && !isDescribed && c.rows.prober.Workload == Default {
 		return load.Checklist{Steps: steps}
 	}
 	if check.Occasion == load.BeforeLoad {
 		steps = []load.Step{renew}
 	}
-	if c.rows.prober.CanRead && c.offers(readName) {
+	if c.rows.prober.CanRead && !facts.LacksRead {
 		old := newOldRows(c.rows, c.spare)
 		old.mustFind = check.Occasion == load.BeforeLoad && !isDescribed
 		steps = append(steps, load.Step{Operation: readName, Try: old.read, IsRead: true, IsSampled: true, IsRequired: isDescribed})
 	}
 	// An invariant may rely on the workload: under inserts, every acknowledged write is still there.
-	mayChangeAll := !isDescribed || !system.HasLedger()
+	mayChangeAll := !facts.HasLedger
 	if mayChangeAll || c.rows.plan.overwrites() {
 		steps = append(steps, load.Step{Operation: overwriteName, Try: c.spare.overwrite, IsSampled: true})
 	}
@@ -58,22 +59,10 @@ func (c *rowChecks) checklist(check load.Check) load.Checklist {
 	if c.rows.hasFields {
 		steps = append(steps, load.Step{Operation: "update", Try: c.spare.update, MayMiss: true, IsRequired: isDescribed})
 	}
-	if c.offers(deleteName) && (mayChangeAll || c.rows.plan.has(remove)) {
+	if !facts.LacksDelete && (mayChangeAll || c.rows.plan.has(remove)) {
 		steps = append(steps, load.Step{Operation: deleteName, Try: c.spare.delete, MayMiss: true, IsRequired: isDescribed}, renew)
 	}
 	return load.Checklist{Steps: steps, Retry: func(failed history.Operation) (load.Step, bool) { return c.retry(check, failed) }}
-}
-
-// described is an adapter that knows which operations its description has. Only those are required, because the methods of
-// an adapter in Go may be stubs.
-type described interface {
-	Offers(operation string) bool
-	HasLedger() bool
-}
-
-func (c *rowChecks) offers(operation string) bool {
-	system, isDescribed := c.rows.system.(described)
-	return !isDescribed || system.Offers(operation)
 }
 
 // retry changes the key of a planned operation only after the final read. That of a failed probe has no acknowledged value to hide.

@@ -65,10 +65,10 @@ type powerCut struct {
 	disks              []*fault.Disk // by node, once prepared
 }
 
-// Coverage implements fault.Coverer. No write overlaps a fault that ends all nodes.
-func (p powerCut) Coverage() fault.Coverage {
+// RefineSpec implements fault.Refiner. No write overlaps a fault that ends all nodes.
+func (p powerCut) RefineSpec(s *fault.Spec) {
 	hitsPrimary := p.all || p.node.String() == "primary"
-	return fault.Coverage{MidWrite: hitsPrimary, Overlap: !hitsPrimary}
+	s.Coverage = fault.Coverage{MidWrite: hitsPrimary, Overlap: !hitsPrimary}
 }
 
 // NeedsData tells the search that a silent power cut also tests the peers of a node without data.

@@ -112,14 +112,12 @@ func (f requestFault) CheckNodes(nodes int) error { return f.scope.CheckNodes(no
 
 // RefineSpec lets the faults on different requests run together.
 func (f requestFault) RefineSpec(s *fault.Spec) {
+	s.SteadyLoad = true
 	s.ConflictKey = fmt.Sprintf("%s: %s %s %v", f.rule.Outcome, f.rule.Request, f.scope.direction, f.scope.peers)
 	if f.rule.Error != "" {
 		s.ConflictKey += " " + string(f.rule.Error)
 	}
 }
-
-// NeedsSteadyLoad keeps the clients of a chain from resting while the fault waits for its request.
-func (requestFault) NeedsSteadyLoad() bool { return true }
 
 // Soften implements fault.Softener.
 func (f requestFault) Soften() (param, value string, milder fault.Injector) {

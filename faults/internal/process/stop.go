@@ -7,6 +7,7 @@ import (
 	"syscall"
 	"time"
 
+	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
 	"chaosctl/metrics/history"
@@ -61,9 +62,6 @@ func signalParam() fault.Param {
 
 const defaultGrace = 10 * time.Second
 
-// graceSetter is a Server whose nodes may have a grace period of their own, which replaces the default.
-type graceSetter interface{ StopGrace(node int) time.Duration }
-
 func graceParam() fault.Param {
 	return fault.DurationParam("grace", defaultGrace.String(), "how long a node may take to end before it gets SIGKILL")
 }
@@ -81,8 +79,8 @@ func readShutdown(p *fault.Params) shutdown {
 
 // end ends a node, and adds it to the evidence.
 func (s shutdown) end(ctx context.Context, t fault.Target, n fault.Node, w *history.FaultWindow) error {
-	if own, ok := t.Server.(graceSetter); ok && s.grace == defaultGrace {
-		s.grace = cmp.Or(own.StopGrace(n.Number), s.grace)
+	if s.grace == defaultGrace {
+		s.grace = cmp.Or(cluster.FactsOf(t.Server).StopGrace[n.Number], s.grace)
 	}
 	began := t.Elapsed()
 	forced, err := n.Shutdown(ctx, s.signal, s.grace)

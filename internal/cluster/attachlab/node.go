@@ -15,7 +15,6 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/cluster/agent"
-	"chaosctl/internal/sys/lifecycle"
 )
 
 const (
@@ -30,7 +29,7 @@ const (
 // node implements lab.Node, lab.Guarded and lab.Supervised.
 type node struct {
 	*record
-	lifecycle.Runs[*process, cluster.Exit]
+	cluster.Runs[*process]
 	cluster *attachedCluster
 	server  cluster.Server
 	config  cluster.NodeConfig
@@ -121,7 +120,7 @@ func (n *node) Kill(ctx context.Context) error {
 	defer cancel()
 	err := cluster.Await(ctx, findInterval, func(ctx context.Context) error {
 		_ = p.poll(ctx) // the next one may work
-		if lifecycle.HasExited(p) || p.stopErr.Load() != nil || p.agent.Err() != nil {
+		if cluster.HasExited(p) || p.stopErr.Load() != nil || p.agent.Err() != nil {
 			return nil //nolint:nilerr // it ends the wait, and Kill returns the error below
 		}
 		return cluster.ErrRunning
@@ -129,7 +128,7 @@ func (n *node) Kill(ctx context.Context) error {
 	switch failure := p.stopErr.Load(); {
 	case err != nil:
 		return nodeError(n, context.Cause(ctx))
-	case lifecycle.HasExited(p):
+	case cluster.HasExited(p):
 		return nil
 	case failure != nil:
 		return nodeError(n, *failure)
@@ -153,12 +152,12 @@ func (n *node) start(ctx context.Context) error {
 		return err
 	}
 	p := n.Newest()
-	err := lifecycle.While(ctx, p, n.completeStart)
+	err := cluster.WhileRunning(ctx, p, n.completeStart)
 	if err := p.poll(lasting); err != nil {
 		return err
 	}
 	switch {
-	case lifecycle.HasExited(p):
+	case cluster.HasExited(p):
 		return errors.New("it ended before it was ready")
 	case err != nil:
 		return fmt.Errorf("it is not ready: %w", err)
@@ -169,7 +168,7 @@ func (n *node) start(ctx context.Context) error {
 }
 
 func (n *node) completeStart(ctx context.Context) error {
-	return lifecycle.CompleteStart(ctx, n.server, n.config, cluster.RunFunc(n.Run))
+	return cluster.CompleteStart(ctx, n.server, n.config, n.Run)
 }
 
 // revive has the agent start the node, as it would without chaosctl.

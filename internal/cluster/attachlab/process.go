@@ -12,7 +12,6 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/cluster/agent"
-	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/internal/sys/procs"
 )
 
@@ -46,7 +45,7 @@ func (p *process) PID() int                { return p.known()[0].PID }
 func (p *process) Exited() <-chan struct{} { return p.exited }
 
 func (p *process) Exit() (cluster.Exit, bool) {
-	if !lifecycle.HasExited(p) {
+	if !cluster.HasExited(p) {
 		return cluster.Exit{}, false
 	}
 	return p.exit, true

@@ -8,9 +8,9 @@ import (
 	"syscall"
 	"time"
 
+	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/cluster/agent"
-	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/internal/sys/wait"
 )
 
@@ -40,7 +40,7 @@ func (n *node) follow(ctx context.Context) {
 	var stopped []agent.ProcessID
 	for ticks := time.Tick(findInterval); wait.For(ctx, ticks); {
 		p, began := n.Newest(), time.Now()
-		if !lifecycle.HasExited(p) && !p.isOrphaned.Load() {
+		if !cluster.HasExited(p) && !p.isOrphaned.Load() {
 			continue
 		}
 		ids, err := n.find(ctx)
@@ -71,7 +71,7 @@ func (n *node) follow(ctx context.Context) {
 }
 
 func (n *node) noteReady(ctx context.Context, p *process, restart int) {
-	if lifecycle.While(ctx, p, n.completeStart) == nil {
+	if cluster.WhileRunning(ctx, p, n.completeStart) == nil {
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		n.restarts[restart].Ready = time.Now()

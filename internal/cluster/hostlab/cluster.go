@@ -16,7 +16,6 @@ import (
 	"chaosctl/internal/cluster/agent"
 	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/joined"
-	"chaosctl/internal/sys/lifecycle"
 )
 
 // hostCluster implements lab.Cluster.
@@ -99,11 +98,11 @@ func (c *hostCluster) Close(ctx context.Context) error {
 // hostRuntime is the cluster.Runtime through which package cluster runs nodes on their hosts.
 type hostRuntime []*node
 
-var _ lifecycle.Remote[cluster.Exit] = hostRuntime{}
+var _ cluster.RemoteRuntime = hostRuntime{}
 
-func (r hostRuntime) Address(i int) string                        { return r[i].address.String() }
-func (r hostRuntime) Newest(i int) lifecycle.OwnRun[cluster.Exit] { return r[i].newest.Load() }
-func (r hostRuntime) Refresh(ctx context.Context, i int) error    { return r[i].fetch(ctx, maxMirrored) }
+func (r hostRuntime) Address(i int) string                     { return r[i].address.String() }
+func (r hostRuntime) Newest(i int) cluster.OwnRun              { return r[i].newest.Load() }
+func (r hostRuntime) Refresh(ctx context.Context, i int) error { return r[i].fetch(ctx, maxMirrored) }
 
 func (r hostRuntime) Start(ctx context.Context, i int, cmd *exec.Cmd) error {
 	return r[i].launch(ctx, cmd)

@@ -17,7 +17,6 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/cluster/agent"
 	"chaosctl/internal/sys/joined"
-	"chaosctl/internal/sys/lifecycle"
 )
 
 // node implements lab.Node, lab.Mirror and lab.Guarded. Its adapter runs on this host, and works on a mirror of its directory.
@@ -38,7 +37,7 @@ type node struct {
 	changes []func(*exec.Cmd) error
 }
 
-// process implements lab.Process and lifecycle.OwnRun.
+// process implements lab.Process and cluster.OwnRun.
 type process struct {
 	node   *node
 	pid    int
@@ -59,7 +58,7 @@ func (p *process) Signal(sig syscall.Signal) error { return p.node.remote.Signal
 
 // Exit returns false for a run that was lost with its host, because the service did not end it.
 func (p *process) Exit() (cluster.Exit, bool) {
-	if !lifecycle.HasExited(p) {
+	if !cluster.HasExited(p) {
 		return cluster.Exit{}, false
 	}
 	return p.exit, p.err == nil
@@ -71,7 +70,7 @@ func (p *process) MarkReady(ctx context.Context) error {
 }
 
 func (p *process) Explain(err error) error {
-	if lifecycle.HasExited(p) && p.err != nil {
+	if cluster.HasExited(p) && p.err != nil {
 		return fmt.Errorf("start %s: %w", p.node.config.Label(), p.err)
 	}
 	return fmt.Errorf("host %s: %w", p.node.Name, err)

@@ -94,7 +94,7 @@ func (l sandboxLab) Close() error            { return errors.Join(l.network.Clos
 func (l sandboxLab) Tmp() *privatetmp.Dir { return l.tmp }
 
 func (l sandboxLab) NewCluster(server cluster.Server, configs []cluster.NodeConfig, logDir string) (lab.Cluster, error) {
-	if privatetmp.ChoiceOf(server) == privatetmp.Host {
+	if cluster.FactsOf(server).Tmp == privatetmp.Host {
 		if err := l.tmp.Share(); err != nil {
 			return nil, err
 		}

@@ -6,9 +6,17 @@ import "regexp"
 // nodes have the user ID 0 even if an ordinary user runs chaosctl, who therefore does not expect that.
 var refusesRoot = regexp.MustCompile(`(?is)ended before it was ready.*\b(as|by|from) (the )?["']?(root|superuser)\b`)
 
+// sessionKeeper is an adapter whose clients keep cookies and logins.
+type sessionKeeper interface {
+	// Advice is AdviceOf.
+	Advice() string
+	// ExpireLogins makes each client log in again at its next refusal.
+	ExpireLogins()
+}
+
 // AdviceOf returns a key that the description lacks and that may explain a failure, judging by the adapter's requests so far, or "".
 func AdviceOf(adapter any) string {
-	if adviser, ok := adapter.(interface{ Advice() string }); ok {
+	if adviser, ok := adapter.(sessionKeeper); ok {
 		return adviser.Advice()
 	}
 	return ""

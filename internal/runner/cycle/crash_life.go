@@ -176,10 +176,7 @@ func (l *lifeDriver) restart(ctx context.Context, phase crashplan.Phase, isHarme
 // stop sends SIGTERM, and kills the node after its grace period. It reports whether the node has ended before that.
 func (l *lifeDriver) stop(ctx context.Context) (isClean bool, _ error) {
 	c := l.cycle
-	grace := defaultStopGrace
-	if own, ok := c.plan.server.(interface{ StopGrace(node int) time.Duration }); ok {
-		grace = cmp.Or(own.StopGrace(0), grace)
-	}
+	grace := cmp.Or(cluster.FactsOf(c.plan.server).StopGrace[0], defaultStopGrace)
 	patient, cancel := context.WithTimeout(ctx, min(grace, cmp.Or(l.maxGrace, grace)))
 	defer cancel()
 	from := l.elapsed()

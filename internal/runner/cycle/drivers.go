@@ -6,18 +6,10 @@ import (
 	"sync"
 	"time"
 
-	"chaosctl/cluster"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
+	"chaosctl/runner/load/application"
 )
-
-// DriverRunner is an adapter with drivers: commands that test the service with requests of their own.
-type DriverRunner interface {
-	// Drivers returns the drivers, without any runs.
-	Drivers() []history.Driver
-	// RunDriver runs one driver against a node. The caller adds the node and the times.
-	RunDriver(ctx context.Context, n cluster.NodeConfig, driver string) history.DriverRun
-}
 
 const (
 	// driverInterval is the least time from one start of a driver to the next.
@@ -36,14 +28,14 @@ type driverSet struct {
 	nodes  *nodeSet
 	duty   *dutyTracker
 	past   *pastCycles
-	runner DriverRunner // nil if the system cannot have drivers
+	runner application.DriverRunner // nil if the system cannot have drivers
 
 	stopRepeating func()             // lets the current runs finish, and waits for them
 	cancel        context.CancelFunc // ends them; nil before start
 }
 
 func newDriverSet(p *plan, rec *recorder, nodes *nodeSet, duty *dutyTracker, past *pastCycles) *driverSet {
-	runner, _ := p.server.(DriverRunner)
+	runner, _ := p.server.(application.DriverRunner)
 	if p.experiment != nil && p.experiment.SkipsDrivers {
 		runner = nil
 	}

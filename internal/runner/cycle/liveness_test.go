@@ -90,8 +90,7 @@ func (b brokenDeletes) Delete(ctx context.Context, n cluster.NodeConfig, d clust
 // describedDeletes claims to offer its broken operation.
 type describedDeletes struct{ brokenDeletes }
 
-func (describedDeletes) Offers(string) bool { return true }
-func (describedDeletes) HasLedger() bool    { return false }
+func (describedDeletes) Facts() cluster.Facts { return cluster.Facts{IsDescribed: true} }
 
 func TestAnOperationThatNeverWorks(t *testing.T) {
 	for isDescribed, want := range map[bool]metrics.Verdict{false: metrics.Pass, true: metrics.Inconclusive} {

@@ -21,8 +21,7 @@ type describedStore struct {
 	onRead func(node int, row cluster.Row, isFound bool) (cluster.Row, bool, error)
 }
 
-func (describedStore) Offers(string) bool { return true }
-func (describedStore) HasLedger() bool    { return false }
+func (describedStore) Facts() cluster.Facts { return cluster.Facts{IsDescribed: true} }
 
 func (s describedStore) Read(ctx context.Context, n cluster.NodeConfig, id string) (cluster.Row, bool, error) {
 	row, isFound, err := readWithDelay(ctx, s.Store, n, id)

@@ -190,7 +190,7 @@ func (p *plan) operations() int {
 // steadyTime is how long the clients of a chain must not rest in a round, because its faults wait for requests between nodes.
 func (p *plan) steadyTime(round int) time.Duration {
 	for _, f := range p.schedule.Rounds[round].Faults {
-		if stated, ok := f.Injector.(interface{ NeedsSteadyLoad() bool }); ok && stated.NeedsSteadyLoad() {
+		if f.Spec.SteadyLoad {
 			return p.schedule.Length(round)
 		}
 	}
@@ -264,7 +264,7 @@ func (p *plan) losesData() bool { return p.experiment != nil && p.experiment.los
 
 // expireLogins tells the clients of a description that their sessions may have ended.
 func (p *plan) expireLogins() {
-	if sessions, hasLogins := p.server.(interface{ ExpireLogins() }); hasLogins {
+	if sessions, hasLogins := p.server.(sessionKeeper); hasLogins {
 		sessions.ExpireLogins()
 	}
 }

@@ -20,8 +20,8 @@ type readCalibration struct {
 
 // describedReader returns nil unless the workload has rows, and a description has a single read for them.
 func describedReader(p *plan) cluster.RowReader {
-	described, isDescribed := p.server.(interface{ Offers(operation string) bool })
-	if !isDescribed || !described.Offers("read") || cmp.Or(p.workload.Family, history.Rows) != history.Rows {
+	facts := cluster.FactsOf(p.server)
+	if !facts.IsDescribed || facts.LacksRead || cmp.Or(p.workload.Family, history.Rows) != history.Rows {
 		return nil
 	}
 	reader, _ := p.server.(cluster.RowReader)

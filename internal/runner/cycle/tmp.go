@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/cluster"
 	"chaosctl/internal/sys/privatetmp"
 	"chaosctl/metrics"
 )
@@ -22,7 +23,7 @@ type tmpOwner interface{ Tmp() *privatetmp.Dir }
 // blockingTmp returns the /tmp of a running cluster if a rename fails only because that is private, and the service has made no choice.
 func blockingTmp(p *plan, nodes *nodeSet) *privatetmp.Dir {
 	owner, ok := p.lab.(tmpOwner)
-	if !ok || !nodes.exists() || privatetmp.ChoiceOf(p.server) != "" {
+	if !ok || !nodes.exists() || cluster.FactsOf(p.server).Tmp != "" {
 		return nil
 	}
 	for _, n := range nodes.configs() {

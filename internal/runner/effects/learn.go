@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"chaosctl/internal/sys/sqlstate"
-	"chaosctl/internal/sys/steps"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
+	"chaosctl/runner/load/application"
 )
 
 const (
@@ -209,7 +209,7 @@ func (l *learner) run(ctx context.Context) (run, error) {
 	}
 	var all []changes
 	var stepErr error
-	observed := steps.Observe(ctx, func() {
+	observed := application.WithStepObserver(ctx, func() {
 		w, err := l.watch(ctx, quietFor(min(l.Quiet, minQuiet)), nil)
 		if err != nil {
 			stepErr = err

@@ -7,8 +7,8 @@ import (
 
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/sys/sqlstate"
-	"chaosctl/internal/sys/steps"
 	"chaosctl/metrics/history"
+	"chaosctl/runner/load/application"
 )
 
 // maxRetries allows for a retry that meets a connection which the fault has broken.
@@ -44,7 +44,9 @@ func (o *Observer) Begin(ctx context.Context, operation string) *Round {
 }
 
 // Context returns the context for the operations of the round, which can then be retried.
-func (r *Round) Context(ctx context.Context) context.Context { return steps.Observe(ctx, func() {}) }
+func (r *Round) Context(ctx context.Context) context.Context {
+	return application.WithStepObserver(ctx, func() {})
+}
 
 // End compares the database after the fault of a window has ended.
 func (r *Round) End(ctx context.Context, window string) {

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"chaosctl/internal/sys/sqlstate"
-	"chaosctl/internal/sys/steps"
 	"chaosctl/metrics/history"
+	"chaosctl/runner/load/application"
 )
 
 // shop is an effects.Service in memory. Each of its tables has a key and an amount.
@@ -103,7 +103,7 @@ func (s *shop) newRequest() request {
 }
 
 func (s *shop) Send(ctx context.Context, _ string) history.Operation {
-	s.between = steps.Observer(ctx)
+	s.between = application.StepObserver(ctx)
 	defer func() { s.between = nil }()
 	return s.perform(s.newRequest())
 }

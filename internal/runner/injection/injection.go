@@ -46,13 +46,16 @@ func (i *injection) activate(ctx context.Context) error {
 	return err
 }
 
+// emptiable is a lab.Node that sets NodeConfig.WasEmptied for its next start.
+type emptiable interface{ MarkEmptied() }
+
 // markEmptied marks the nodes that have lost their files. An empty folder does not show that, because many nodes never write a file.
 func (w *witness) markEmptied(verified history.FaultWindow) {
 	if verified.Disk != history.DiskEmpty || !verified.Effective {
 		return
 	}
 	for _, node := range verified.Nodes {
-		if n, ok := w.nodes[node].member.(interface{ MarkEmptied() }); ok {
+		if n, ok := w.nodes[node].member.(emptiable); ok {
 			n.MarkEmptied()
 		}
 	}
@@ -100,16 +103,8 @@ func (i *injection) publish(w, times history.FaultWindow) {
 	i.window = w
 }
 
-// Done returns a channel that is closed if a fault needs no more of its time. It is nil for most faults.
-func Done(active fault.Injection) <-chan struct{} {
-	if i, ok := active.(*injection); ok {
-		active = i.foreign
-	}
-	if early, ok := active.(interface{ Done() <-chan struct{} }); ok {
-		return early.Done()
-	}
-	return nil
-}
+// Done implements fault.Injection.
+func (i *injection) Done() <-chan struct{} { return i.foreign.Done() }
 
 // Window implements fault.Injection.
 func (i *injection) Window() history.FaultWindow {

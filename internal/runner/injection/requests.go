@@ -8,13 +8,16 @@ import (
 	"chaosctl/metrics/history"
 )
 
+// requestInjection is the fault.Injection of a fault that is aimed at requests.
+type requestInjection interface{ Hits() []proxy.Hit }
+
 // Hits returns the first requests that an injection of a harness has hit. Their next requests may come long after the heal.
 func Hits(active fault.Injection) []proxy.Hit {
 	i, ok := active.(*injection)
 	if !ok {
 		return nil
 	}
-	aimed, ok := i.foreign.(interface{ Hits() []proxy.Hit })
+	aimed, ok := i.foreign.(requestInjection)
 	if !ok {
 		return nil
 	}

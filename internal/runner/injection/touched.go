@@ -24,7 +24,7 @@ func (i *injection) touched(w history.FaultWindow) []int {
 	links := slices.Clone(i.witness.links)
 	i.witness.mu.Unlock()
 	hasOptional := slices.ContainsFunc(roles, func(r history.Role) bool { return r.Optional })
-	if onConnections, ok := i.foreign.(interface{ Links() []proxy.Link }); ok && hasOptional {
+	if onConnections, ok := i.foreign.(linkInjection); ok && hasOptional {
 		links = append(links, optionalLinks(onConnections.Links(), roles)...)
 	}
 	return touched(w, links, roles)
@@ -89,3 +89,6 @@ func cover(links []lab.Link, roles history.Roles) []int {
 	}
 	return append(nodes, side...)
 }
+
+// linkInjection is the fault.Injection of a fault on connections.
+type linkInjection interface{ Links() []proxy.Link }

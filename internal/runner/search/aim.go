@@ -69,7 +69,7 @@ func (m *move) putOnEach(f fault.Fault, nodes []int) {
 
 // needsData reports whether a fault tests nothing on a node without data.
 func needsData(f fault.Fault) bool {
-	if stated, ok := f.Injector.(interface{ NeedsData() bool }); ok {
+	if stated, ok := f.Injector.(fault.DataUser); ok {
 		return stated.NeedsData()
 	}
 	_, losesDisks := f.Injector.(fault.DiskLoser)

@@ -34,10 +34,13 @@ type Supervisor interface {
 // Restart is lab.Restart.
 type Restart struct{ Started, Ready time.Time }
 
+// controlled is a node whose lab follows a Plan.
+type controlled interface{ Controls() Controls }
+
 // ControlsOf returns the controls of a node, or of the process that a fault has of it. Without any, the functions do nothing.
 func ControlsOf(node any) Controls {
-	if controlled, ok := node.(interface{ Controls() Controls }); ok {
-		return controlled.Controls()
+	if c, ok := node.(controlled); ok {
+		return c.Controls()
 	}
 	nothing := func() {}
 	return Controls{

@@ -1,15 +1,10 @@
+// Package lifecycle describes the order in which the nodes and jobs of a cluster start, and how they restart.
 package lifecycle
 
 import (
 	"context"
 	"os/exec"
 )
-
-// Planner is an adapter that describes how its cluster starts and restarts. C is cluster.NodeConfig.
-type Planner[C any] interface {
-	// PlanCluster precedes the first start.
-	PlanCluster(nodes []C) (Plan, error)
-}
 
 // Plan is the graph of starts of one cluster.
 type Plan struct {

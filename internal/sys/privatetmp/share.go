@@ -14,14 +14,6 @@ const (
 	Host    = "host"
 )
 
-// ChoiceOf returns the /tmp that the adapter of a service asks for, or "".
-func ChoiceOf(server any) string {
-	if chooser, ok := server.(interface{ TmpChoice() string }); ok {
-		return chooser.TmpChoice()
-	}
-	return ""
-}
-
 // Share gives all further clusters the /tmp of the host. Call it between clusters.
 func (d *Dir) Share() error {
 	if err := d.Close(); err != nil || d == nil {

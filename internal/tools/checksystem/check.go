@@ -69,9 +69,8 @@ func (c *testCluster) diagnoses() []step {
 
 // hasRows reports whether the started system has keys to check.
 func (c *testCluster) hasRows() bool {
-	s, isDescribed := c.system.(interface{ LacksKeys() bool })
-	lacksKeys := isDescribed && s.LacksKeys()
-	return c.system != nil && !c.hasOnlyQueues() && !lacksKeys
+	facts := cluster.FactsOf(c.system)
+	return c.system != nil && !facts.HasOnlyQueues && !facts.LacksKeys
 }
 
 func (c *testCluster) checkOverwrite(ctx context.Context, id string, values map[string]string) (string, error) {

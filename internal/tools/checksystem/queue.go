@@ -16,12 +16,6 @@ import (
 // queue returns the name of the queue of a check. It differs from the namespace of the keys, because a system may store both in one place.
 func (c *testCluster) queue() string { return c.space + "-queue" }
 
-// hasOnlyQueues reports whether the started system has no keys to check.
-func (c *testCluster) hasOnlyQueues() bool {
-	s, ok := c.system.(interface{ HasOnlyQueues() bool })
-	return ok && s.HasOnlyQueues()
-}
-
 // maxUnanswered is the number of dequeues that may get no response. A busy broker may drop a poll that has expired.
 const maxUnanswered = 3
 

@@ -90,6 +90,8 @@ type brokenInjection struct {
 	heals   int
 }
 
+func (*brokenInjection) Done() <-chan struct{} { return nil }
+
 func (b *brokenInjection) Window() history.FaultWindow { return b.window }
 
 func (b *brokenInjection) Heal(ctx context.Context) error {

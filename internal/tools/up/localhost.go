@@ -13,10 +13,10 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"chaosctl/cluster"
 	"chaosctl/internal/sys/procs"
 	"chaosctl/internal/sys/redirect"
 	"chaosctl/internal/sys/relay"
-	"chaosctl/internal/sys/suite"
 	"chaosctl/internal/tools/up/api"
 	"chaosctl/internal/tools/up/callers"
 )
@@ -36,7 +36,7 @@ type localhost struct {
 
 func loopback() netip.Addr { return netip.AddrFrom4([4]byte{127, 0, 0, 1}) }
 
-func (l localhost) open(ctx context.Context, ports []suite.Port) error {
+func (l localhost) open(ctx context.Context, ports []cluster.SuitePort) error {
 	if len(ports) == 0 {
 		return nil
 	}
@@ -50,8 +50,8 @@ func (l localhost) open(ctx context.Context, ports []suite.Port) error {
 }
 
 // openAt runs in the network of the command.
-func (l localhost) openAt(ctx context.Context, host netip.Addr, ports []suite.Port) error {
-	listeners := map[suite.Port]relay.Port{}
+func (l localhost) openAt(ctx context.Context, host netip.Addr, ports []cluster.SuitePort) error {
+	listeners := map[cluster.SuitePort]relay.Port{}
 	var rules strings.Builder
 	for _, p := range ports {
 		if p.IsUDP {
@@ -115,7 +115,7 @@ func (l localhost) hasOwnListener(port int) (listens bool) {
 	return listens
 }
 
-func (l localhost) target(p suite.Port) netip.AddrPort {
+func (l localhost) target(p cluster.SuitePort) netip.AddrPort {
 	host, _ := netip.ParseAddr(l.nodes[p.Node].Host) // the sandbox has chosen it
 	return netip.AddrPortFrom(host, uint16(p.Target))
 }
@@ -148,7 +148,7 @@ func (l localhost) passBack(ctx context.Context, client *net.TCPConn) {
 }
 
 // passDatagrams takes the port itself, as Docker would.
-func (l localhost) passDatagrams(host netip.Addr, p suite.Port) error {
+func (l localhost) passDatagrams(host netip.Addr, p cluster.SuitePort) error {
 	socket, err := net.ListenUDP("udp", net.UDPAddrFromAddrPort(netip.AddrPortFrom(host, uint16(p.Local))))
 	if err != nil {
 		return err

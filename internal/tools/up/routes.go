@@ -11,7 +11,6 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/internal/sys/confine"
 	"chaosctl/internal/sys/sqlstate"
-	"chaosctl/internal/sys/suite"
 	"chaosctl/internal/tools/up/api"
 	"chaosctl/internal/tools/up/live"
 )
@@ -62,7 +61,7 @@ func routesOf(session *live.Session, c api.Cluster, isOutside bool) Routes {
 	}
 	toMainPort := func(node int) Route { return Route{node, c.Nodes[node].Address} }
 	r := Routes{Ports: map[int]Route{}, Sockets: map[string]Route{}}
-	all := slices.DeleteFunc(portsOf(session.Server(), described), func(p suite.Port) bool { return p.IsUDP })
+	all := slices.DeleteFunc(portsOf(session.Server(), described), func(p cluster.SuitePort) bool { return p.IsUDP })
 	for _, p := range all {
 		r.Ports[p.Local] = Route{}
 	}
@@ -97,7 +96,7 @@ func databasesOf(session *live.Session, count int) map[int][]int {
 		port := map[sqlstate.Engine]int{sqlstate.PostgreSQL: postgresPort, sqlstate.MySQL: mysqlPort}[server.Engine]
 		nodes[port] = append(nodes[port], server.Node)
 	}
-	if provider, ok := session.Server().(suite.Provider[cluster.NodeConfig]); ok {
+	if provider, ok := session.Server().(cluster.SuiteProvider); ok {
 		nodes[redisPort] = provider.RedisNodes(count)
 	}
 	return nodes

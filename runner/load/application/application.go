@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"chaosctl/cluster"
+	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 )
 
@@ -32,4 +33,26 @@ type Server interface {
 	Operations() []Operation
 	// Perform makes one attempt. The Data of the result has the requests and the responses.
 	Perform(ctx context.Context, n cluster.NodeConfig, c Call, sent func()) load.Result
+}
+
+// DriverRunner is an adapter with drivers: commands that test the service with requests of their own.
+type DriverRunner interface {
+	// Drivers returns the drivers, without any runs.
+	Drivers() []history.Driver
+	// RunDriver runs one driver against a node. The caller adds the node and the times.
+	RunDriver(ctx context.Context, n cluster.NodeConfig, driver string) history.DriverRun
+}
+
+type stepObserverKey struct{}
+
+// WithStepObserver returns a context whose operations call a function between two steps. If such an operation fails, the adapter also
+// keeps its progress, so that the same Call continues at the step that has failed.
+func WithStepObserver(ctx context.Context, between func()) context.Context {
+	return context.WithValue(ctx, stepObserverKey{}, between)
+}
+
+// StepObserver returns the function of WithStepObserver, or nil.
+func StepObserver(ctx context.Context) (between func()) {
+	between, _ = ctx.Value(stepObserverKey{}).(func())
+	return between
 }

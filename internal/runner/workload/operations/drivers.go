@@ -5,6 +5,7 @@ import (
 
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
+	"chaosctl/runner/load/application"
 )
 
 // DriversKind returns the workload that sends nothing, and so leaves the load to the drivers of a description.
@@ -13,7 +14,7 @@ func DriversKind() load.Kind {
 }
 
 func startIdle(env load.Env) (load.Workload, error) {
-	if app, ok := env.Server.(interface{ Drivers() []history.Driver }); !ok || len(app.Drivers()) == 0 {
+	if app, ok := env.Server.(application.DriverRunner); !ok || len(app.Drivers()) == 0 {
 		return load.Workload{}, errors.New("the system has no drivers")
 	}
 	return load.Workload{Liveness: func(load.Check) load.Checklist { return load.Checklist{} }}, nil

@@ -25,7 +25,7 @@ const (
 // last dequeue of that round. Without the mark, the checkers are inconclusive.
 func (w *workload) drain(ctx context.Context, do func(load.Request) history.Operation) error {
 	timeout := max(w.queue.RedeliveryTimeout(), time.Millisecond)
-	if q, ok := w.queue.(interface{ CloseConsumers() }); ok {
+	if q, ok := w.queue.(consumerGroup); ok {
 		q.CloseConsumers() // an idle member of a consumer group would keep its partitions
 	}
 	// Timers of redelivery may have started again with a restart or an election, so the wait begins now at the earliest.
@@ -145,3 +145,6 @@ func (w *workload) isMissing() bool {
 	}
 	return false
 }
+
+// consumerGroup is a cluster.Queue whose idle connections may be members of a consumer group.
+type consumerGroup interface{ CloseConsumers() }

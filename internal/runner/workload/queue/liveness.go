@@ -57,7 +57,7 @@ func (c *queueChecker) dequeue(ctx context.Context, node int) load.Attempt {
 	if event != history.DequeueEmpty || hasRivals && c.workload.confirmed.Load() > c.confirmed {
 		return a
 	}
-	if q, ok := c.workload.queue.(interface{ CloseConsumers() }); ok && !hasRivals {
+	if q, ok := c.workload.queue.(consumerGroup); ok && !hasRivals {
 		c.closeOnce.Do(q.CloseConsumers) // an idle member of a consumer group would keep its partitions
 	}
 	nodes := load.Env{Nodes: c.workload.Nodes, Serving: c.workload.Serving}.Remaining()

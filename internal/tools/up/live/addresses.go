@@ -10,7 +10,6 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/cluster/sandboxlab"
-	"chaosctl/internal/sys/suite"
 	"chaosctl/internal/tools/up/api"
 	"chaosctl/metrics/history"
 )
@@ -80,7 +79,7 @@ func (s *Session) Addresses() (all []string) {
 
 // Variables returns those that the description of the running cluster has for the tests.
 func (s *Session) Variables(nodes api.Cluster) ([]string, error) {
-	provider, ok := s.Server().(suite.Provider[cluster.NodeConfig])
+	provider, ok := s.Server().(cluster.SuiteProvider)
 	if !ok {
 		return nil, nil
 	}

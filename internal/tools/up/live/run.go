@@ -89,7 +89,7 @@ func (r *run) hold(ctx context.Context) (history.FaultWindow, error) {
 	}
 	select {
 	case <-expired:
-	case <-injection.Done(active):
+	case <-active.Done():
 	case <-r.healNow:
 	case <-ctx.Done():
 	}

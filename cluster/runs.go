@@ -1,5 +1,4 @@
-// Package lifecycle tracks the runs of a node, for all labs. cluster.Node starts and kills them, on this host or through a Remote.
-package lifecycle
+package cluster
 
 import (
 	"context"
@@ -9,17 +8,17 @@ import (
 	"chaosctl/internal/sys/wait"
 )
 
-// Run is one run of a node. E is cluster.Exit, whose package imports this one.
-type Run[E any] interface {
+// Run is one run of a node.
+type Run interface {
 	// Exited is closed once no process is left, or the host is lost.
 	Exited() <-chan struct{}
 	// Exit returns false while the node runs, and if its end is unknown.
-	Exit() (E, bool)
+	Exit() (Exit, bool)
 }
 
 // OwnRun is a run that chaosctl has started, and may kill.
-type OwnRun[E any] interface {
-	Run[E]
+type OwnRun interface {
+	Run
 	HostPID() int
 	Signal(sig syscall.Signal) error
 	// MarkReady records that the node has accepted requests.
@@ -28,35 +27,35 @@ type OwnRun[E any] interface {
 	Explain(err error) error
 }
 
-// Remote is a cluster.Runtime that starts commands on other hosts, so that they are no children of this process.
-type Remote[E any] interface {
+// RemoteRuntime is a Runtime that starts commands on other hosts, so that they are no children of this process.
+type RemoteRuntime interface {
 	// Refresh updates the directory of a node on this host before a restart.
 	Refresh(ctx context.Context, node int) error
 	// Newest returns the run of the last successful Start.
-	Newest(node int) OwnRun[E]
+	Newest(node int) OwnRun
 }
 
 // Runs lists the runs of a node. It is safe for concurrent use.
-type Runs[R Run[E], E any] struct {
+type Runs[R Run] struct {
 	mu   sync.Mutex // guards runs
 	runs []R
 }
 
 // Add adds the newest run.
-func (r *Runs[R, E]) Add(run R) {
+func (r *Runs[R]) Add(run R) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.runs = append(r.runs, run)
 }
 
-func (r *Runs[R, E]) all() []R {
+func (r *Runs[R]) all() []R {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.runs
 }
 
 // Newest returns the zero value before the first run.
-func (r *Runs[R, E]) Newest() (none R) {
+func (r *Runs[R]) Newest() (none R) {
 	if runs := r.all(); len(runs) > 0 {
 		return runs[len(runs)-1]
 	}
@@ -64,10 +63,10 @@ func (r *Runs[R, E]) Newest() (none R) {
 }
 
 // Running reports whether a process of the node is left.
-func (r *Runs[R, E]) Running() bool { return len(r.all()) > 0 && !HasExited[E](r.Newest()) }
+func (r *Runs[R]) Running() bool { return len(r.all()) > 0 && !HasExited(r.Newest()) }
 
 // Exits returns the known ends of all runs, oldest first.
-func (r *Runs[R, E]) Exits() (exits []E) {
+func (r *Runs[R]) Exits() (exits []Exit) {
 	for _, run := range r.all() {
 		if exit, ok := run.Exit(); ok {
 			exits = append(exits, exit)
@@ -77,12 +76,12 @@ func (r *Runs[R, E]) Exits() (exits []E) {
 }
 
 // HasExited reports whether Exited is closed.
-func HasExited[E any](run Run[E]) bool {
+func HasExited(run Run) bool {
 	return wait.IsClosed(run.Exited())
 }
 
-// While calls a function with a context that also ends with a run.
-func While[E any](ctx context.Context, run Run[E], do func(context.Context) error) error {
+// WhileRunning calls a function with a context that also ends with a run.
+func WhileRunning(ctx context.Context, run Run, do func(context.Context) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	wait.AfterFunc(ctx, run.Exited(), cancel)

@@ -1,4 +1,4 @@
-package lifecycle_test
+package cluster_test
 
 import (
 	"cmp"
@@ -11,13 +11,8 @@ import (
 	"syscall"
 	"testing"
 
-	"go.uber.org/goleak"
-
 	"chaosctl/cluster"
-	"chaosctl/internal/sys/lifecycle"
 )
-
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 type fakeRun struct {
 	exited chan struct{}
@@ -26,7 +21,7 @@ type fakeRun struct {
 
 func (r *fakeRun) Exited() <-chan struct{} { return r.exited }
 func (r *fakeRun) Exit() (cluster.Exit, bool) {
-	return cluster.Exit{}, lifecycle.HasExited(r) && r.lost == nil
+	return cluster.Exit{}, cluster.HasExited(r) && r.lost == nil
 }
 func (r *fakeRun) HostPID() int                    { return 0 }
 func (r *fakeRun) Signal(syscall.Signal) error     { close(r.exited); return nil }
@@ -45,7 +40,7 @@ func (h *fakeHost) Command(cluster.NodeConfig) *exec.Cmd                  { retu
 func (h *fakeHost) Ready(ctx context.Context, _ cluster.NodeConfig) error { return h.ready(ctx, h.run) }
 func (h *fakeHost) Address(int) string                                    { return "" }
 func (h *fakeHost) Refresh(context.Context, int) error                    { h.refreshes++; return nil }
-func (h *fakeHost) Newest(int) lifecycle.OwnRun[cluster.Exit]             { return h.run }
+func (h *fakeHost) Newest(int) cluster.OwnRun                             { return h.run }
 
 func (h *fakeHost) Start(context.Context, int, *exec.Cmd) error {
 	h.run = &fakeRun{exited: make(chan struct{})}

@@ -1,8 +1,7 @@
-// Package suite has what a described system offers to the user's own test suite, which chaosctl up runs beside it.
-package suite
+package cluster
 
-// Port is a port of a node that the suite may expect on localhost.
-type Port struct {
+// SuitePort is a port of a node that the user's own test suite may expect on localhost.
+type SuitePort struct {
 	Local  int // on localhost
 	Node   int
 	Target int // at the node
@@ -11,13 +10,12 @@ type Port struct {
 	IsPublished bool
 }
 
-// Provider is a cluster.Server that knows more about its nodes than their main ports. Config is cluster.NodeConfig, which this
-// layer cannot import.
-type Provider[Config any] interface {
+// SuiteProvider is a Server that tells chaosctl up more about its nodes than their main ports.
+type SuiteProvider interface {
 	// SuitePorts returns the further ports in a cluster of a size.
-	SuitePorts(nodes int) []Port
+	SuitePorts(nodes int) []SuitePort
 	// RedisNodes returns those that run the installed Redis, on whichever port.
 	RedisNodes(nodes int) []int
 	// SuiteVariables returns entries NAME=VALUE for the environment of the suite. The node has the addresses that the suite must use.
-	SuiteVariables(primary Config) ([]string, error)
+	SuiteVariables(primary NodeConfig) ([]string, error)
 }

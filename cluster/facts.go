@@ -1,0 +1,30 @@
+package cluster
+
+import "time"
+
+// Facts holds what a description says about its service beyond the methods of the adapter. An adapter in Go has the zero value.
+type Facts struct {
+	IsDescribed bool
+
+	// The adapter has the methods for these operations, but the service does not offer them. With a persistent client, the fields
+	// are valid after Connect.
+	LacksKeys, LacksRead, LacksDelete, LacksSwap bool
+
+	HasOnlyQueues bool                  // it has queues, and cannot write keys
+	HasLedger     bool                  // an invariant compares the data with the changes that clients have sent
+	Tmp           string                // the key tmp, or ""
+	StopGrace     map[int]time.Duration // the stop_grace_period of a Compose file, by node
+}
+
+// Described is a Server that is built from a description.
+type Described interface {
+	Facts() Facts
+}
+
+// FactsOf returns the zero value unless the server is Described.
+func FactsOf(s Server) Facts {
+	if d, ok := s.(Described); ok {
+		return d.Facts()
+	}
+	return Facts{}
+}
