@@ -17,14 +17,14 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// callStep is an element of steps. Released programs name its field.
-type callStep struct{ Operation }
+// stepList has the steps of a client. Unlike the steps of a node, they must be a list.
+type stepList []Operation
 
 // appOperation is one step, or has several.
 type appOperation struct {
 	Operation
 
-	Steps    []callStep        `yaml:"steps"`
+	Steps    stepList          `yaml:"steps"`
 	Values   map[string]string `yaml:"values"` // templates that are expanded once
 	Weight   *int              `yaml:"weight"` // by default 1
 	Retries  int               `yaml:"retries"`
@@ -49,14 +49,14 @@ const (
 	maxRetries = 100
 )
 
-// callSteps returns a list of steps. Their paths have their numbers, from 1.
-func (d *decoder) callSteps(path string, node ast.Node) []callStep {
+// stepList returns a list of steps. Their paths have their numbers, from 1.
+func (d *decoder) stepList(path string, node ast.Node) stepList {
 	sequence, isSequence := node.(*ast.SequenceNode)
 	if !isSequence || len(sequence.Values) == 0 || len(sequence.Values) > maxNamed {
 		d.add(path, "it must be a list of 1 to %d steps, such as [POST /carts, GET /carts]", maxNamed)
 		return nil
 	}
-	all := make([]callStep, len(sequence.Values))
+	all := make(stepList, len(sequence.Values))
 	for i, element := range sequence.Values {
 		name := fmt.Sprint(path, ".", i+1)
 		at := element.GetToken().Position

@@ -50,8 +50,9 @@ func checkClient(d *Definition, m *mistakes) {
 	if _, isGiven := m.positions["client.timeout"]; isGiven && d.Client.Timeout <= 0 {
 		m.add("client.timeout", "%v must be above 0", d.Client.Timeout)
 	}
-	for name, o := range map[string]*Operation{"write": d.Write, "read": d.Read, "read_all": d.ReadAll, "delete": d.Delete, "swap": d.Swap} {
-		if o != nil {
+	isGiven := map[string]bool{"write": d.Write != nil, "read": d.Read != nil, "read_all": d.ReadAll != nil, "delete": d.Delete != nil, "swap": d.Swap != nil}
+	for name := range isGiven {
+		if isGiven[name] {
 			m.add(name, "the client sends all requests for keys: remove either %s or client", name)
 		}
 	}

@@ -23,7 +23,7 @@ func complete(d *Definition, m *mistakes) {
 	}
 	completeAttach(d, m)
 	completeTrust(d)
-	hasKeys := cmp.Or(d.Write, d.Read, d.ReadAll, d.Delete) != nil
+	hasKeys := d.Write != nil || cmp.Or(d.Read, d.ReadAll, d.Delete) != nil
 	hasOtherLoad := d.isApplication() || d.Queue != nil || d.Lock != nil
 	needsNoKeys := d.needsNoWorkload || d.hasOnlyNodes() || hasOtherLoad && !hasKeys
 	check(d.Write != nil || d.Client != nil || needsNoKeys, "write", "it is missing: it says how a client writes a key")

@@ -132,13 +132,17 @@ func (d *decoder) decode(path string, node ast.Node, target reflect.Value) {
 		d.guarantees(path, node, value)
 	case *[]Operation:
 		*value = d.steps(path, node)
-	case *[]callStep:
-		*value = d.callSteps(path, node)
+	case *stepList:
+		*value = d.stepList(path, node)
 	case *[]attachedNode:
 		*value = d.attachedNodes(path, node)
 	case shortForm:
 		if o, isOperation := value.(*appOperation); isOperation && node.Type() == ast.SequenceType {
-			o.Steps = d.callSteps(path+".steps", node)
+			o.Steps = d.stepList(path+".steps", node)
+			return
+		}
+		if w, isWrite := value.(*writeOperation); isWrite && node.Type() == ast.SequenceType {
+			w.steps = d.stepList(path, node)
 			return
 		}
 		if isScalar {
@@ -215,10 +219,6 @@ func (d *decoder) section(path string, node ast.Node, target reflect.Value) {
 	}
 	d.entries(path, node, "keys such as "+strings.Join(keys[:min(2, len(keys))], " and "), func(path, key string, value ast.Node) {
 		if n, isNode := target.Addr().Interface().(nodeSection); isNode && key == "port" && d.portWord(path, value, n.section()) {
-			return
-		}
-		if whole, isTop := target.Addr().Interface().(*Definition); isTop && key == "write" && d.resolve(value).Type() == ast.SequenceType {
-			d.writeSteps(path, d.resolve(value), whole)
 			return
 		}
 		if field, exists := fields[key]; exists {

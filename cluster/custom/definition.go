@@ -21,16 +21,16 @@ import (
 
 // Definition describes a replicated key-value service. Texts with {{.Name}} are templates.
 type Definition struct {
-	Name       string     `yaml:"name"`
-	Node       Node       `yaml:"node"`
-	Write      *Operation `yaml:"write"`
-	Read       *Operation `yaml:"read"`
-	ReadAll    *Operation `yaml:"read_all"`
-	Delete     *Operation `yaml:"delete"`
-	Leader     *Operation `yaml:"leader"`
-	Guarantees Guarantees `yaml:"guarantees"`
-	Placement  string     `yaml:"placement"` // replicated, which is the default, or sharded
-	Tmp        string     `yaml:"tmp"`       // private or host; by default, private until a rename fails because of that
+	Name       string          `yaml:"name"`
+	Node       Node            `yaml:"node"`
+	Write      *writeOperation `yaml:"write"`
+	Read       *Operation      `yaml:"read"`
+	ReadAll    *Operation      `yaml:"read_all"`
+	Delete     *Operation      `yaml:"delete"`
+	Leader     *Operation      `yaml:"leader"`
+	Guarantees Guarantees      `yaml:"guarantees"`
+	Placement  string          `yaml:"placement"` // replicated, which is the default, or sharded
+	Tmp        string          `yaml:"tmp"`       // private or host; by default, private until a rename fails because of that
 
 	Roles    map[string]*role          `yaml:"roles"`   // replaces Node
 	Version  string                    `yaml:"version"` // a command that prints it
@@ -67,7 +67,6 @@ type Definition struct {
 	Regressions string    `yaml:"regressions"` // a folder with reproducers
 	Known       knownList `yaml:"known"`
 
-	writeSteps []callStep         // if write is a list; Write is then the first one
 	roles      history.Roles      // Roles in the order of their nodes
 	routing    string             // Client.Routing
 	folder     string             // of the file; commands run there

@@ -102,8 +102,14 @@ func unstatedKeys(d *Definition, t *topology) (keys []string) {
 		}
 	}
 	isCommand := func(o *Operation) bool { return o != nil && o.Command != "" }
-	hasCommandStep := slices.ContainsFunc(d.writeSteps, func(s callStep) bool { return isCommand(&s.Operation) })
-	if d.routing == "" && (d.Client != nil || hasCommandStep || slices.ContainsFunc([]*Operation{d.Write, d.Read, d.ReadAll, d.Delete, d.Swap, cmp.Or(d.Queue, &logSection{}).Produce}, isCommand)) {
+	requests := []*Operation{d.Read, d.ReadAll, d.Delete, d.Swap, cmp.Or(d.Queue, &logSection{}).Produce}
+	if d.Write != nil {
+		requests = append(requests, &d.Write.Operation)
+		for _, step := range d.Write.steps {
+			requests = append(requests, &step)
+		}
+	}
+	if d.routing == "" && (d.Client != nil || slices.ContainsFunc(requests, isCommand)) {
 		keys = append(keys, "routing")
 	}
 	return keys

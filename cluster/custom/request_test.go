@@ -139,16 +139,3 @@ func TestSlowOperationLeavesOtherTimeouts(t *testing.T) {
 		t.Errorf("error %v, want the timeout of write", err)
 	}
 }
-
-func TestProgramsBuildAndChangeDefinitions(t *testing.T) {
-	t.Parallel()
-	node := cluster.NodeConfig{Addresses: []string{respondWith(t, "busy")}}
-	d := &custom.Definition{Write: &custom.Operation{Request: "PUT /"}}
-	before := d.Open(time.Minute)
-	d.Write.Refused = []string{"busy"}
-	for want, store := range map[cluster.Outcome]cluster.System{cluster.Acknowledged: before, cluster.Refused: d.Open(time.Minute)} {
-		if got := store.Write(t.Context(), node, cluster.Write{}); got.Outcome != want {
-			t.Errorf("%+v, want %v", got, want)
-		}
-	}
-}

@@ -101,7 +101,7 @@ func compileRequests(d *Definition) *requests {
 	watch := cmp.Or(d.Watch, &watchSection{})
 	lock := cmp.Or(d.Lock, &lockSection{})
 	attached := cmp.Or(d.Attach, &attachment{})
-	write, afterWrite := c.write(d)
+	write, afterWrite := c.write(d.Write)
 	r := &requests{
 		allOrNothing: d.AllOrNothing,
 
@@ -210,7 +210,7 @@ func (c *requestCompiler) operation(name string, o *appOperation) operationReque
 		compiled.steps = append(compiled.steps, c.one(request.Operation, path, &o.Operation))
 	}
 	for i, s := range o.Steps {
-		compiled.steps = append(compiled.steps, c.one(request.Operation, fmt.Sprint(path, ".steps.", i+1), &s.Operation))
+		compiled.steps = append(compiled.steps, c.one(request.Operation, fmt.Sprint(path, ".steps.", i+1), &s))
 	}
 	for name, text := range o.Values {
 		compiled.values[name] = expand.Parse(text)

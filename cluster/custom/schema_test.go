@@ -43,7 +43,7 @@ func typeKeys(t reflect.Type, prefix string, keys map[string]bool) {
 	for t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
-	if t == reflect.TypeFor[custom.Operation]() {
+	if t == reflect.TypeFor[custom.Operation]() || prefix == "write." {
 		path := strings.Split(prefix, ".")
 		for _, k := range request.Keys() {
 			if k.IsIn(request.Place(path[len(path)-2])) {

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/goccy/go-yaml/ast"
-
 	"chaosctl/cluster"
 	"chaosctl/cluster/custom/internal/expand"
 	"chaosctl/cluster/custom/internal/request"
@@ -16,22 +14,24 @@ import (
 // pollInterval is the time between two attempts of a step that waits for the result of a write.
 const pollInterval = 20 * time.Millisecond
 
-// writeSteps decodes a write that is a list. Released programs rely on the type of Definition.Write, so it gets only the first step.
-func (d *decoder) writeSteps(path string, list ast.Node, target *Definition) {
-	target.writeSteps = d.callSteps(path, list)
-	if len(target.writeSteps) > 0 {
-		target.Write = &target.writeSteps[0].Operation
-	}
+// writeOperation is one request, or has several steps.
+type writeOperation struct {
+	Operation
+
+	steps stepList
 }
 
 // write compiles the request of a write, or its steps.
-func (c *requestCompiler) write(d *Definition) (first *request.Request, later []*request.Request) {
-	if len(d.writeSteps) == 0 {
-		return c.one(request.Write, "write", d.Write), nil
+func (c *requestCompiler) write(w *writeOperation) (first *request.Request, later []*request.Request) {
+	if w == nil {
+		return nil, nil
+	}
+	if w.steps == nil {
+		return c.one(request.Write, "write", &w.Operation), nil
 	}
 	var all []*request.Request
-	for i, step := range d.writeSteps {
-		all = append(all, c.one(request.WriteStep, fmt.Sprint("write.", i+1), &step.Operation))
+	for i, step := range w.steps {
+		all = append(all, c.one(request.WriteStep, fmt.Sprint("write.", i+1), &step))
 	}
 	return all[0], all[1:]
 }

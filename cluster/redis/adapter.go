@@ -39,7 +39,7 @@ type Options struct {
 // Adapter implements cluster.RowReader. It is safe for concurrent use.
 type Adapter struct {
 	options    Options
-	thresholds string
+	thresholds []string
 }
 
 var _ cluster.RowReader = (*Adapter)(nil)
@@ -62,7 +62,7 @@ func (a *Adapter) Command(n cluster.NodeConfig) *exec.Cmd {
 		[]string{"-c", runServer, a.options.Program, config},
 		database.RedisArgs(n.Address(), serverPort, n.Dir, fsync),
 		[]string{"--replica-announce-ip", n.Address(), "--repl-diskless-sync-delay", "0", "--repl-ping-replica-period", "1"},
-		strings.Fields(a.thresholds),
+		a.thresholds,
 	)
 	if n.SharesHost {
 		args = slices.Concat(args, database.RedisSocketArgs(), []string{"--replica-announce-port", serverPort})

@@ -16,11 +16,11 @@ func settings() []system.Setting {
 	}
 }
 
-// thresholds returns the arguments for the settings, as one string so that an Adapter stays comparable.
-func thresholds(values map[string]string) (args string) {
+// thresholds returns the arguments for the settings.
+func thresholds(values map[string]string) (args []string) {
 	for _, s := range [][2]string{{"rewrite_kb", "--auto-aof-rewrite-min-size"}, {"backlog_kb", "--repl-backlog-size"}} {
 		if value := values[s[0]]; value != "" {
-			args += s[1] + " " + value + "kb "
+			args = append(args, s[1], value+"kb")
 		}
 	}
 	return args

@@ -76,7 +76,7 @@ func failuresOf(h *history.History, verdict metrics.Verdict, findings []metrics.
 type Options struct {
 	Key      string
 	Node     string           // such as node0; only events at this node
-	Checkers *[]check.Checker // nil means check.All(); a pointer keeps Options comparable
+	Checkers *[]check.Checker // nil means check.All()
 	Passed   *PassedKinds     // of the campaign; may be nil
 	Stored   *metrics.Record  // of the cycle, with the results of its trials; may be nil
 }

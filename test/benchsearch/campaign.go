@@ -69,9 +69,6 @@ func (c *campaign) prepare(o options) (args []string, err error) {
 	if o.parallel > 0 {
 		args = append(args, "--parallel", strconv.Itoa(o.parallel))
 	}
-	if c.planted != "" {
-		args = append(args, "--bin", filepath.Join(o.programs, c.system))
-	}
 	if c.failsFast {
 		args = append(args, "--fail-fast")
 	}

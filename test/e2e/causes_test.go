@@ -60,12 +60,17 @@ func TestLossThatAKillCausesBlamesNoSync(t *testing.T) {
 	}
 }
 
+func TestADescriptionRefusesAnotherProgram(t *testing.T) {
+	t.Parallel()
+	r := newCausesProject(t).run(t, currentUser(), "run", "--system", "causes.yaml", "--cycles", "1", "--bin", "true")
+	r.wantStatus(t, 2)
+	r.wantOneError(t, "--bin", "names its program itself", "(E_USAGE)")
+}
+
 func TestReportsShowTheSmallestCase(t *testing.T) {
 	t.Parallel()
 	p := newCausesProject(t)
-	r := p.run(t, currentUser(), "run", "--system", "causes.yaml", "--cycles", "1", "--fault", "power_cut", "--set", "bug=forgets",
-		"--id", "it", "--bin", "true")
-	wantPhrases(t, "the warnings", r.stderr, "ignoring --bin")
+	r := p.run(t, currentUser(), "run", "--system", "causes.yaml", "--cycles", "1", "--fault", "power_cut", "--set", "bug=forgets", "--id", "it")
 	wantPhrases(t, "the result", r.stdout, "after kill", "before the kill", "runs/it/trials/1")
 	wantPhrases(t, "show", p.run(t, currentUser(), "show", "runs/it/trials/1").stdout, "before the kill")
 	p.run(t, currentUser(), "report", "runs")

@@ -8,7 +8,6 @@ import (
 	"crypto/rand"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -152,8 +151,8 @@ func newPlan(ctx context.Context, base runner.Registry, q Request, discover disc
 	if q.Parallel == 0 {
 		avoidCollisions(p.Plan)
 	}
-	if err := checkProgramFlag(p.Plan, given); err != nil { // releases have accepted the flag here
-		p.Warnings = append(p.Warnings, fmt.Errorf("ignoring %w", err))
+	if err := checkProgramFlag(p.Plan, given); err != nil {
+		return nil, err
 	}
 	p.NameCheckers()
 	if c.Definition != "" {

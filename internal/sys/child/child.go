@@ -54,7 +54,7 @@ type Child struct {
 	stdout  io.Reader
 	stderr  *cluster.Tail
 	ended   chan struct{}
-	secrets *secret.Values // a pointer keeps Child comparable
+	secrets secret.Values
 }
 
 type process interface {
@@ -70,7 +70,7 @@ func Start(ctx context.Context, o Options, task any) (*Child, error) {
 	cmd := exec.Command(o.Executable, o.Program)
 	cmd.Env = childEnv()
 	cmd.ExtraFiles = slices.Clone(o.Files)
-	c := &Child{stderr: cluster.NewTail(stderrLines), ended: make(chan struct{}), secrets: &o.Secrets}
+	c := &Child{stderr: cluster.NewTail(stderrLines), ended: make(chan struct{}), secrets: o.Secrets}
 	cmd.Stderr = c.stderr
 	stdin, err := cmd.StdinPipe()
 	if err != nil {

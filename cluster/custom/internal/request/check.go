@@ -158,7 +158,7 @@ func (c *checker) checkPatterns() {
 func (c *checker) checkPrograms() {
 	isOfApplication := c.rules.category == operation || c.rules.category == invariant
 	for key, program := range c.programs {
-		wasOnlyParsed := !isOfApplication && slices.Contains([]string{"result", "next", "version"}, key) // by releases
+		wasOnlyParsed := !isOfApplication && slices.Contains([]string{"result", "next", "version"}, key) // by releases, so stored descriptions may have undefined names there
 		switch {
 		case program.Err() == nil:
 		case key == "result" && staysIgnored(c.rules, program):
