@@ -5,18 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"slices"
 	"sync/atomic"
 	"time"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/sys/child"
-	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/gcpace"
 	"chaosctl/internal/sys/image"
 	"chaosctl/internal/sys/portguard"
@@ -177,9 +174,7 @@ func (s Shard) run(ctx context.Context, parent *child.Parent, r *cycle.Runner, r
 	}
 	r.Continues = s.continues
 	for number := s.First; r.HasCluster() || ctx.Err() == nil && (number == s.First || s.continues(number-1)); number++ {
-		if s.Generated != nil {
-			s.advance(r, number)
-		}
+		r.Try = s.tryOf(number)
 		var result cycle.Result
 		if r.Schedule.CrashPoints > 0 {
 			result = runCrashPoints(limited, s.plan, r, number)
@@ -205,36 +200,5 @@ func (s Shard) run(ctx context.Context, parent *child.Parent, r *cycle.Runner, r
 	}
 	if ctx.Err() != nil {
 		r.Emit(event.Event{Type: event.ShardStopped, StopReason: &event.StopReason{Code: event.Interrupted, Message: context.Cause(ctx).Error()}})
-	}
-}
-
-// advance gives a runner the generated schedule of a cycle. It needs the later ones even if it has a cluster, because a cycle that the
-// host has starved runs again on a new one.
-func (s Shard) advance(r *cycle.Runner, number int) {
-	next := s.runnerOf(number)
-	r.Schedule, r.Settings, r.Workload, r.Later = next.Schedule, next.Settings, next.Workload, nil
-	switch {
-	case slices.Contains(s.Profiled, number):
-		r.Observes = profile.StepsAndLinks
-	case slices.Contains(s.Covered, number):
-		r.Observes = profile.Functions
-	case slices.Contains(s.Surveyed, number):
-		r.Observes = profile.Operations
-		r.MostClients = s.Campaign.Search.MostClients(s.Campaign.Concurrency)
-		r.FitsLimits = s.Campaign.Search.FitsLimits
-	default:
-		r.Observes = profile.Nothing
-	}
-	if s.Campaign.isSearch() && s.Purpose == "" {
-		r.Deadline = s.lastStart(number)
-	}
-	r.LoadLimit = s.Limits[number]
-	r.Baselines = s.Baselines
-	r.Patient = s.Purpose != "" && number == s.Last
-	for later := number + 1; later <= min(s.Last, number+r.Reuse-1); later++ {
-		r.Later = append(r.Later, s.scheduleOf(later))
-	}
-	if number == s.First {
-		r.Later = append(r.Later, each.Map(s.Foreseen, s.plan.parseGenerated)...)
 	}
 }

@@ -14,7 +14,6 @@ import (
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/sys/usage"
-	"chaosctl/metrics"
 	"chaosctl/metrics/check"
 )
 
@@ -105,30 +104,29 @@ func (p *Plan) NameCheckers() {
 	}
 }
 
-// runner returns the runner of a schedule's cycles, without its lab, server and files.
-func (p *Plan) runner(s schedule.Schedule) *cycle.Runner {
-	r := &cycle.Runner{
-		LogsRequests: slices.ContainsFunc(p.Known, func(k metrics.KnownFailure) bool { return k.Request != "" }),
-
-		Settings: p.With(s.Options), Campaign: p.ID, Schedule: s, Log: p.Service.Log, Checkers: check.All(),
-		RequestTimeout: p.Service.Defaults.RequestTimeout, ReadTimeout: p.Service.ReadTimeout,
-		Roles: p.Service.Roles, Reuse: p.Reuse, Replayed: p.Replayed, Drawn: p.Drawn,
-		Traits: p.Service.Traits(), Unstated: p.Service.Unstated,
-		Checkout: p.checkout(), OtherWorkloads: p.Service.OtherWorkloads,
-		Place: p.Place,
-	}
-	r.Settings.Isolation = cmp.Or(r.Settings.Isolation, p.Service.Isolation)
-	r.Program, r.NextProgram = ProgramsOf(p.Campaign)
-	if l := p.Place; l.Sandboxed || l.Machines+l.Attached > 0 || l.Can(lab.LocalProcesses) {
-		r.WatchStalls = usage.WatchStalls
-	}
-	r.Workload, _ = p.Registry.workload(r.Settings.Workload)
+// runner returns the runner of a try, without its lab, server and files.
+func (p *Plan) runner(t cycle.Try) *cycle.Runner {
+	service := cycle.Service{System: p.Service, Checkout: p.checkout(), Checkers: check.All(), Known: p.Known}
+	service.Program, service.NextProgram = ProgramsOf(p.Campaign)
 	for _, c := range p.Registry.Checkers {
 		if slices.Contains(p.Checkers, c.Name) {
-			r.Checkers = append(r.Checkers, c)
+			service.Checkers = append(service.Checkers, c)
 		}
 	}
-	return r
+	host := cycle.Host{Place: p.Place}
+	if l := p.Place; l.Sandboxed || l.Machines+l.Attached > 0 || l.Can(lab.LocalProcesses) {
+		host.WatchStalls = usage.WatchStalls
+	}
+	series := cycle.Series{Campaign: p.ID, Reuse: p.Reuse, Replayed: p.Replayed, Drawn: p.Drawn}
+	return &cycle.Runner{Inputs: cycle.Inputs{Service: service, Host: host, Series: series, Try: t}}
+}
+
+// tryOf returns the try of a schedule that the user has written.
+func (p *Plan) tryOf(s schedule.Schedule) cycle.Try {
+	t := cycle.Try{Schedule: s, Settings: p.With(s.Options)}
+	t.Settings.Isolation = cmp.Or(t.Settings.Isolation, p.Service.Isolation)
+	t.Workload, _ = p.Registry.workload(t.Settings.Workload)
+	return t
 }
 
 // ProgramsOf returns the programs of a campaign for fault.Setup.
@@ -149,11 +147,11 @@ func (p *Plan) open(s schedule.Schedule) cluster.Server {
 }
 
 // ExperimentRunner returns a runner without a schedule, an adapter, a lab and files.
-func (p *Plan) ExperimentRunner() *cycle.Runner { return p.runner(schedule.Schedule{}) }
+func (p *Plan) ExperimentRunner() *cycle.Runner { return p.runner(p.tryOf(schedule.Schedule{})) }
 
 // FirstRunner returns the runner of the first schedule with an adapter, but without a lab and files.
 func (p *Plan) FirstRunner() *cycle.Runner {
-	r := p.runner(p.Schedules[0])
+	r := p.runner(p.tryOf(p.Schedules[0]))
 	r.Server = p.open(r.Schedule)
 	return r
 }

@@ -7,8 +7,11 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/schedule"
+	"chaosctl/internal/runner/search"
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/filetree"
 	"chaosctl/internal/sys/subid"
 	"chaosctl/metrics"
@@ -41,7 +44,7 @@ type Shard struct {
 	Foreseen     []string `json:"foreseen,omitempty"`
 	// Purpose is set if the last cycle repeats a failure. Its faults then wait for their events and nodes as named ones do.
 	Purpose metrics.Purpose `json:"purpose,omitempty"`
-	// Disk is the one on which that failure has happened, as in cycle.Runner.
+	// Disk is the one on which that failure has happened, as in cycle.Host.
 	Disk string `json:"disk,omitempty"`
 	// EndsAtFailure makes the shard leave the cycles after a failed one to another sandbox.
 	EndsAtFailure bool `json:"ends_at_failure,omitempty"`
@@ -58,7 +61,7 @@ type Shard struct {
 func (p *Plan) shard(scheduleIndex, number int) Shard {
 	campaign := p.Campaign
 	campaign.Repeat, campaign.Regressions = nil, nil // they may be large, and only the parent needs them
-	if campaign.Isolation != "" && p.runner(p.Schedules[scheduleIndex]).Workload.Family != history.Transactions {
+	if campaign.Isolation != "" && p.tryOf(p.Schedules[scheduleIndex]).Workload.Family != history.Transactions {
 		campaign.Isolation = "" // it is meant for another schedule
 	}
 	return Shard{
@@ -86,15 +89,55 @@ func generatedLabel(purpose metrics.Purpose) string { return cmp.Or(string(purpo
 
 // runnerOf returns the runner of a cycle, without its lab, server and files.
 func (s Shard) runnerOf(number int) *cycle.Runner {
+	r := s.plan.runner(s.tryOf(number))
+	r.Disk = s.Disk
+	return r
+}
+
+// tryOf says what a cycle of the shard does. Only this function knows who has written the schedule, and chooses the policy for it.
+func (s Shard) tryOf(number int) cycle.Try {
 	planned := s.scheduleOf(number)
 	planned.Workload = cmp.Or(s.LossWorkload, planned.Workload)
 	planned.Clients = cmp.Or(s.LossClients, planned.Clients)
 	planned.Allowance = cmp.Or(s.LossAllowance, planned.Allowance)
 	planned.Work = cmp.Or(s.LossWork, planned.Work)
-	r := s.plan.runner(planned)
-	r.Generated = s.Generated != nil
-	r.Disk = s.Disk
-	return r
+	t := s.plan.tryOf(planned)
+	if s.Generated == nil {
+		return t
+	}
+	t.Policy = search.Policy()
+	if s.Purpose != "" && number == s.Last {
+		t.Policy = search.RepeatPolicy()
+	}
+	switch {
+	case slices.Contains(s.Profiled, number):
+		t.Observes = profile.StepsAndLinks
+	case slices.Contains(s.Covered, number):
+		t.Observes = profile.Functions
+	case slices.Contains(s.Surveyed, number):
+		t.Observes = profile.Operations
+		t.MostClients = s.Campaign.Search.MostClients(s.Campaign.Concurrency)
+		t.FitsLimits = s.Campaign.Search.FitsLimits
+	}
+	if s.Campaign.isSearch() && s.Purpose == "" {
+		t.Deadline = s.lastStart(number)
+	}
+	t.LoadLimit = s.Limits[number]
+	t.Baselines = s.Baselines
+	t.Later = s.schedulesAfter(number)
+	return t
+}
+
+// schedulesAfter returns the generated schedules that may follow a cycle on its cluster. A cycle needs them even if it has a cluster,
+// because it runs again on a new one if the host has starved it.
+func (s Shard) schedulesAfter(number int) (schedules []schedule.Schedule) {
+	for later := number + 1; later <= min(s.Last, number+s.plan.Reuse-1); later++ {
+		schedules = append(schedules, s.scheduleOf(later))
+	}
+	if number == s.First {
+		schedules = append(schedules, each.Map(s.Foreseen, s.plan.parseGenerated)...)
+	}
+	return schedules
 }
 
 // continues reports whether another cycle follows the given one.
@@ -157,7 +200,7 @@ func (s Shard) removeWork() error {
 // crashRecord returns the record of a cycle whose shard died.
 func (s Shard) crashRecord(number int, started time.Time, interrupted bool, reason string) metrics.Record {
 	r := s.runnerOf(number)
-	info := cycle.NewInfo(r.Settings, r.Campaign, r.Schedule, number, s.Campaign.firstAttempt(), started)
+	info := r.NewInfo(number, s.Campaign.firstAttempt(), started)
 	info.Duration = time.Since(started)
 	record := r.CrashRecord(info, interrupted, reason)
 	record.Purpose = s.Purpose

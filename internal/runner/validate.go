@@ -153,19 +153,19 @@ func (v *validation) workloads(p *Plan) {
 		settings := p.With(s.Options)
 		name := settings.Workload
 		if !refused[name] {
-			err := CheckWorkload(p.runner(s).Workload, p.Service, settings, p.Binary, p.SetWithSecrets())
+			err := CheckWorkload(p.tryOf(s).Workload, p.Service, settings, p.Binary, p.SetWithSecrets())
 			v.check(err == nil, "workload", "%v", err)
 			refused[name] = err != nil
 		}
 		if !checked[name] {
 			checked[name] = true
-			isRows := p.runner(s).Workload.Family == history.Rows
+			isRows := p.tryOf(s).Workload.Family == history.Rows
 			v.check(isRows || p.StopWhen == "", "stop-when", "it counts lost rows, which the workload %s does not have", name)
-			storesData := slices.Contains([]string{history.Rows, history.Applications, history.Queues, history.Transactions}, p.runner(s).Workload.Family)
+			storesData := slices.Contains([]string{history.Rows, history.Applications, history.Queues, history.Transactions}, p.tryOf(s).Workload.Family)
 			v.check(storesData || !p.SeedLoss, "seed-loss", "it removes data, which the workload %s does not read back", name)
 		}
 	}
-	hasTransactions := slices.ContainsFunc(p.Schedules, func(s schedule.Schedule) bool { return p.runner(s).Workload.Family == history.Transactions })
+	hasTransactions := slices.ContainsFunc(p.Schedules, func(s schedule.Schedule) bool { return p.tryOf(s).Workload.Family == history.Transactions })
 	v.check(hasTransactions || p.Isolation == "", "isolation", "the workload has no transactions: add --workload append")
 }
 

@@ -31,14 +31,14 @@ type attachment struct {
 }
 
 func newAttachment(p *plan, rec *recorder, nodes *nodeSet, cleanup *cleanupStack) *attachment {
-	server := attach.For(p.place, p.server)
+	server := attach.For(p.Place, p.Server)
 	if server == nil {
 		return nil
 	}
 	const suffixLength = 6
 	return &attachment{
 		plan: p, rec: rec, nodes: nodes, cleanup: cleanup, server: server,
-		prefix: server.Attached().Prefix(p.campaign, p.settings.Seed.String()),
+		prefix: server.Attached().Prefix(p.Campaign, p.Settings.Seed.String()),
 		suffix: strings.ToLower(rand.Text()[:suffixLength]),
 	}
 }
@@ -86,10 +86,10 @@ func unhealthy(err error) error {
 
 // attach replaces the start of the nodes: it finds their processes, and waits until the service is healthy.
 func (a *attachment) attach(ctx context.Context) error {
-	patience := a.server.Attached().Patience(a.plan.settings.MaxRecovery, a.plan.settings.ReadyTimeout)
+	patience := a.server.Attached().Patience(a.plan.Settings.MaxRecovery, a.plan.Settings.ReadyTimeout)
 	finding, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	release, err := attach.Hold(ctx, a.plan.lab, a.plan.place.Attached, claim.Holder())
+	release, err := attach.Hold(ctx, a.plan.Lab, a.plan.Place.Attached, claim.Holder())
 	if err == nil {
 		a.cleanup.push(func(context.Context) error {
 			release()
@@ -130,8 +130,8 @@ func (a *attachment) detach(ctx context.Context) error {
 // removeKeys deletes the keys of the campaign from the service, including those that earlier cycles have left.
 func (a *attachment) removeKeys(ctx context.Context) {
 	err := a.server.RemoveKeys(ctx, a.nodes.configs(), a.prefix, slices.Concat(a.spaces, a.rec.history.OtherNamespaces)...)
-	if err == nil && a.plan.workload.Family != history.Rows && !a.server.Attached().HasCleanup {
-		err = fmt.Errorf("the workload %s needs attach.cleanup for that", a.plan.workload.Name)
+	if err == nil && a.plan.Workload.Family != history.Rows && !a.server.Attached().HasCleanup {
+		err = fmt.Errorf("the workload %s needs attach.cleanup for that", a.plan.Workload.Name)
 	}
 	e := event.Event{Type: event.KeysRemoved}
 	if err != nil {

@@ -36,8 +36,8 @@ func needsAttempt(p *plan, r metrics.Record) bool {
 // hasLowCoverage reports whether a cycle had fewer writes during its fault than a fast
 // system reaches. A pass counts, but another attempt may show more.
 func hasLowCoverage(p *plan, r metrics.Record) bool {
-	isCounted := p.hasOperations() && !p.schedule.IsTimed() && p.schedule.Coverage().Contained && r.FaultCoverage != nil
-	return isCounted && r.FaultCoverage.Contained < min(wantContained, p.settings.Concurrency)
+	isCounted := p.hasOperations() && !p.Schedule.IsTimed() && p.Schedule.Coverage().Contained && r.FaultCoverage != nil
+	return isCounted && r.FaultCoverage.Contained < min(wantContained, p.Settings.Concurrency)
 }
 
 // choseIdleLinks reports whether a cycle is inconclusive because a fault has drawn links that the service does not use.

@@ -28,8 +28,8 @@ type workBacklog struct {
 }
 
 func newWorkBacklog(p *plan, load *loadDriver) *workBacklog {
-	b := &workBacklog{load: load, perChange: p.schedule.Work}
-	if p.observes == profile.Operations && p.fitsLimits {
+	b := &workBacklog{load: load, perChange: p.Schedule.Work}
+	if p.Observes == profile.Operations && p.FitsLimits {
 		b.fixed = longestPoll
 	}
 	return b

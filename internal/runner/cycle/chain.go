@@ -40,7 +40,7 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 		c.database.cluster.Disturb()
 		return progress{next: from.next + 1, skipsRecovery: c.plan.skipsRecoveryAfter(from.next)}, err
 	}
-	bursts, stop := clients.StartBursts(ctx, part, c.plan.schedule.Burst)
+	bursts, stop := clients.StartBursts(ctx, part, c.plan.Schedule.Burst)
 	defer stop()
 	c.database.open(bursts)
 	defer c.database.close()
@@ -50,7 +50,7 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 		return progress{next: from.next}, nil
 	}
 	switch {
-	case c.plan.observes == profile.Operations:
+	case c.plan.Observes == profile.Operations:
 		c.survey.run(ctx, bursts)
 	case from.next == 0 && !c.isSolo(0):
 		limited, cancel := context.WithTimeout(ctx, leadIn)
@@ -62,7 +62,7 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 	}
 	for at := from; ; {
 		at.next = c.nextWorthwhile(at.next)
-		if at.next == len(c.plan.schedule.Rounds) {
+		if at.next == len(c.plan.Schedule.Rounds) {
 			return progress{next: at.next}, nil
 		}
 		if suspects := c.suspects(at); len(suspects) > 0 {
@@ -80,7 +80,7 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 		followsSolo := at.skipsRecovery && c.solo.last != ""
 		if followsSolo && !c.isUndamaged(ctx, bursts) {
 			// The service has just served. Further operations would get no time for their work, and so count as lost too.
-			return progress{next: len(c.plan.schedule.Rounds), skipsRecovery: c.audit.hasViolation()}, nil
+			return progress{next: len(c.plan.Schedule.Rounds), skipsRecovery: c.audit.hasViolation()}, nil
 		}
 		if followsSolo && c.mustSettle(earlierWindows) {
 			return c.afterOutage(at), nil
@@ -89,12 +89,12 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 			c.clear(soloWindows)
 		}
 		soloWindows = c.countWindows()
-		err := c.database.observe(ctx, c.plan.schedule.Rounds[at.next], func(ctx context.Context) error {
+		err := c.database.observe(ctx, c.plan.Schedule.Rounds[at.next], func(ctx context.Context) error {
 			return c.faults.runRound(ctx, at.next, roundLoad{part: part, probes: probes, bursts: bursts})
 		})
-		c.solo.add(c.plan.schedule.Rounds[at.next], c.lastFaultHadEffect())
+		c.solo.add(c.plan.Schedule.Rounds[at.next], c.lastFaultHadEffect())
 		if err == nil && c.database.endsCycle() {
-			return progress{next: len(c.plan.schedule.Rounds)}, nil
+			return progress{next: len(c.plan.Schedule.Rounds)}, nil
 		}
 		at = progress{next: at.next + 1, skipsRecovery: c.plan.skipsRecoveryAfter(at.next) && !c.mustSettle(earlierWindows)}
 		if err != nil || !at.skipsRecovery || c.hasNodeDown() {
@@ -103,13 +103,13 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 	}
 }
 
-// nextWorthwhile returns the first round from a given one that the search has time for, or else the number of rounds.
+// nextWorthwhile returns the first round from a given one that the cycle has time for, or else the number of rounds.
 func (c *chain) nextWorthwhile(round int) int {
-	rounds := c.plan.schedule.Rounds
+	rounds := c.plan.Schedule.Rounds
 	if c.plan.hasOverrun(c.began) {
 		return len(rounds)
 	}
-	for c.plan.isSearch && round < len(rounds) && c.solo.wouldMiss(rounds[round]) {
+	for c.plan.Policy.EndsEarly && round < len(rounds) && c.solo.wouldMiss(rounds[round]) {
 		round++
 	}
 	return round
@@ -129,7 +129,7 @@ func (c *chain) lastFaultHadEffect() (had bool) {
 
 // beginRound starts the load of a round. It reports whether the service has acknowledged a new change.
 func (c *chain) beginRound(ctx context.Context, bursts *clients.Bursts, round, firstWindow int) bool {
-	if c.isSolo(round) && c.plan.schedule.Burst == 1 {
+	if c.isSolo(round) && c.plan.Schedule.Burst == 1 {
 		return c.awaitSoloAck(ctx, bursts, func() bool { return c.mustSettle(firstWindow) })
 	}
 	isServing := c.withinLimit(ctx, bursts.BeginRound)
@@ -140,30 +140,30 @@ func (c *chain) beginRound(ctx context.Context, bursts *clients.Bursts, round, f
 }
 
 // isSolo reports whether one operation runs alone in a round.
-func (c *chain) isSolo(round int) bool { return c.plan.schedule.Rounds[round].Operation() != "" }
+func (c *chain) isSolo(round int) bool { return c.plan.Schedule.Rounds[round].Operation() != "" }
 
 // suspects returns the nodes that must show that they work before the chain goes on. That includes a wait for the workers.
 func (c *chain) suspects(at progress) (nodes []int) {
-	if at.skipsRecovery && c.plan.isSearch {
+	if at.skipsRecovery && c.plan.Policy.DefersWorkChecks {
 		nodes = c.guard.suspects(at.next)
 	}
 	if at.skipsRecovery && c.audit.backlog.isLarge() {
-		nodes = append(nodes, c.plan.roles.Serving(c.plan.settings.Nodes)...)
+		nodes = append(nodes, c.plan.System.Roles.Serving(c.plan.Settings.Nodes)...)
 	}
 	return nodes
 }
 
 func (c *chain) withinLimit(ctx context.Context, await func(context.Context) bool) bool {
-	limited, cancel := context.WithTimeout(ctx, c.plan.settings.recoveryLimit())
+	limited, cancel := context.WithTimeout(ctx, c.plan.Settings.recoveryLimit())
 	defer cancel()
 	return await(limited)
 }
 
-// afterOutage returns how a cycle goes on after the service has not served in time. A cycle of the search ends, even if the refusals
+// afterOutage returns how a cycle goes on after the service has not served in time. With Policy.EndsEarly it ends, even if the refusals
 // are correct, such as "sold out": each later round would wait again. Other cycles wait for recovery, and then continue.
 func (c *chain) afterOutage(at progress) progress {
-	if c.plan.isSearch {
-		return progress{next: len(c.plan.schedule.Rounds)}
+	if c.plan.Policy.EndsEarly {
+		return progress{next: len(c.plan.Schedule.Rounds)}
 	}
 	return progress{next: at.next}
 }
@@ -184,7 +184,7 @@ func (c *chain) mustSettle(firstWindow int) (must bool) {
 			}
 		}
 		hasFailedStart := slices.ContainsFunc(h.Restarts, func(r history.Restart) bool { return r.Error != "" && !c.nodes.isRunning(r.Node) })
-		must = must || hasFailedStart || c.nodes.hasUnexplainedExit() || hasTimedOut(h.Liveness, 0, c.plan.settings.recoveryLimit())
+		must = must || hasFailedStart || c.nodes.hasUnexplainedExit() || hasTimedOut(h.Liveness, 0, c.plan.Settings.recoveryLimit())
 	})
 	return must || c.audit.hasViolation() || c.plan.isOverdue()
 }

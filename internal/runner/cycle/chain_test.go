@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/runner/search"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
@@ -61,7 +62,7 @@ func TestNodeStaysDownForTheWholeBurst(t *testing.T) {
 
 func TestLaterRestartHidesNoOutage(t *testing.T) {
 	simulate(t, chainOf(1, "pause", "kill(node=all,down=20ms)"), func(_ *testing.T, f *fixture) {
-		f.Generated = true
+		f.Policy = search.Policy()
 		var isStuck atomic.Bool
 		f.on(event.FaultInjected, func(e event.Event) { isStuck.Store(!e.FaultWindow.Killed) })
 		f.store.OnWrite = func(context.Context, *fakelab.Node, cluster.Write) *cluster.WriteResult {
@@ -76,7 +77,7 @@ func TestLaterRestartHidesNoOutage(t *testing.T) {
 
 func TestRestartGivesAChainNoFurtherTime(t *testing.T) {
 	simulate(t, chainOf(10, "pause(for=2s)", "kill(node=1)"), func(t *testing.T, f *fixture) {
-		f.Generated = true
+		f.Policy = search.Policy()
 		f.Deadline = time.Now().Add(time.Hour)
 		f.LoadLimit = 5 * time.Second
 		o := f.run()
@@ -89,7 +90,7 @@ func TestRestartGivesAChainNoFurtherTime(t *testing.T) {
 
 func TestChainEndsWithTheSearch(t *testing.T) {
 	simulate(t, chainOf(20, "pause(for=2s)"), func(t *testing.T, f *fixture) {
-		f.Generated = true
+		f.Policy = search.Policy()
 		f.Deadline = time.Now().Add(5 * time.Second)
 		o := f.run()
 		o.want(metrics.Pass, metrics.AckedLostCheck)
@@ -102,7 +103,7 @@ func TestChainEndsWithTheSearch(t *testing.T) {
 func TestLateRecoveryOnABusyHostIsConfirmed(t *testing.T) {
 	for lateRuns, want := range map[int64]metrics.Verdict{1: metrics.Pass, 2: metrics.Fail} {
 		simulate(t, chainOf(1, "kill(node=2)"), func(t *testing.T, f *fixture) {
-			f.Generated = true
+			f.Policy = search.Policy()
 			f.WatchStalls = func(func() time.Duration) func() []history.Stall {
 				return func() []history.Stall { return []history.Stall{{Until: time.Second, Delay: 300 * time.Millisecond}} }
 			}
@@ -126,7 +127,7 @@ func TestLateRecoveryOnABusyHostIsConfirmed(t *testing.T) {
 
 func TestChainEndsAtABrokenInvariant(t *testing.T) {
 	simulate(t, chainOf(20, "pause(node=1,for=3s)"), func(t *testing.T, f *fixture) {
-		f.Generated = true
+		f.Policy = search.Policy()
 		s := &forgetfulStore{Store: f.store}
 		f.Server = s
 		f.on(event.FaultInjected, func(event.Event) { s.lostUntil.Store(time.Now().UnixNano()) })

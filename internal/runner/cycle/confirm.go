@@ -9,12 +9,12 @@ import (
 
 const notConfirmed = "a cycle recovered too late while the host was busy, so it ran again and did not fail"
 
-// needsConfirmation reports whether a cycle of the search has failed only because the service recovered too late, while the host was
-// busy. The search keeps all processors busy, and the measured delay is too low if processes wait for each other. Lasting damage needs
+// needsConfirmation reports whether a cycle has failed only because the service recovered too late, while the host was
+// busy. The measured delay is too low if processes wait for each other. Lasting damage needs
 // no confirmation: a second run could pass by luck.
 func needsConfirmation(c *cycle, r metrics.Record) bool {
 	h := &c.rec.history
-	if !c.plan.isSearch || r.Verdict != metrics.Fail || r.Interrupted || c.rec.stopReason != nil || len(h.Stalls) == 0 {
+	if !c.plan.Policy.ConfirmsLateRecovery || r.Verdict != metrics.Fail || r.Interrupted || c.rec.stopReason != nil || len(h.Stalls) == 0 {
 		return false
 	}
 	aboutTime := []string{metrics.RecoveryTimeCheck, metrics.ConvergenceCheck, metrics.CatchesUpCheck, "late_replication"}

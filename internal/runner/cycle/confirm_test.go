@@ -16,7 +16,7 @@ func TestLastingDifferenceNeedsNoConfirmation(t *testing.T) {
 	for copied, want := range map[time.Duration]bool{time.Second: true, time.Hour: false} {
 		synctest.Test(t, func(t *testing.T) {
 			c := onFakeCluster(Settings{Nodes: 3, SettleTimeout: 10 * time.Second})
-			c.plan.isSearch = true
+			c.plan.Policy.ConfirmsLateRecovery = true
 			c.rec.history.Stalls = []history.Stall{{Until: time.Second, Delay: 300 * time.Millisecond}}
 			c.load.workload.Read = lateCopies{copied: time.Now().Add(copied)}.read
 			if err := c.settler.settle(t.Context(), history.AtFinal, c.nodes.readable()); err != nil {

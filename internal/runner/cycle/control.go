@@ -90,14 +90,7 @@ func (r *Runner) failsWithoutRules(ctx context.Context, p *plan) bool {
 	trial.Replayed = nil
 	trial.Observes = profile.Nothing
 	trial.Deadline = time.Time{}
-	trial.control.Filter = diskcalls.WithoutRules
+	trial.Control.Filter = diskcalls.WithoutRules
 	result, _ := trial.attempt(ctx, runID{number: p.number, attempt: p.attempt})
 	return hasFailed(result.Record) || result.Record.Interrupted // then the failure is not confirmed either
-}
-
-// WithoutFilter returns a runner whose nodes start without the seccomp filter.
-func (r *Runner) WithoutFilter() *Runner {
-	unfiltered := *r
-	unfiltered.control.Filter = diskcalls.WithoutFilter
-	return &unfiltered
 }

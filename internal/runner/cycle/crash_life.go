@@ -116,7 +116,7 @@ func (l *lifeDriver) createClients(ctx context.Context) {
 // operations so far.
 func (l *lifeDriver) send(ctx context.Context, most, batch int, wantsMore func(done int) bool) {
 	c := l.cycle
-	end := min(l.done+most, c.plan.settings.Writes)
+	end := min(l.done+most, c.plan.Settings.Writes)
 	for l.done < end && ctx.Err() == nil && c.nodes.isRunning(0) && wantsMore(l.done) {
 		count := min(batch, end-l.done)
 		c.load.clients.Take(count).Run(ctx, 0)
@@ -159,7 +159,7 @@ func (l *lifeDriver) endLoad(ctx context.Context) error {
 func (l *lifeDriver) restart(ctx context.Context, phase crashplan.Phase, isHarmed <-chan struct{}) (problem string) {
 	c := l.cycle
 	l.enter(phase)
-	ready, cancel := c.plan.settings.RestartContext(ctx)
+	ready, cancel := c.plan.Settings.RestartContext(ctx)
 	defer cancel()
 	restart := c.nodes.startJoined(ready, 0)
 	c.rec.addRestarts(restart)
@@ -176,7 +176,7 @@ func (l *lifeDriver) restart(ctx context.Context, phase crashplan.Phase, isHarme
 // stop sends SIGTERM, and kills the node after its grace period. It reports whether the node has ended before that.
 func (l *lifeDriver) stop(ctx context.Context) (isClean bool, _ error) {
 	c := l.cycle
-	grace := cmp.Or(cluster.FactsOf(c.plan.server).StopGrace[0], defaultStopGrace)
+	grace := cmp.Or(cluster.FactsOf(c.plan.Server).StopGrace[0], defaultStopGrace)
 	patient, cancel := context.WithTimeout(ctx, min(grace, cmp.Or(l.maxGrace, grace)))
 	defer cancel()
 	from := l.elapsed()
@@ -224,7 +224,7 @@ func (l *lifeDriver) run(ctx context.Context, phase crashplan.Phase, load Load) 
 	l.enter(phase)
 	l.send(ctx, load.Slow, load.Slow, always)
 	err = speedUp()
-	l.send(ctx, load.Most-load.Slow, batchPerClient*l.cycle.plan.settings.clients(), load.WantsMore)
+	l.send(ctx, load.Most-load.Slow, batchPerClient*l.cycle.plan.Settings.clients(), load.WantsMore)
 	return errors.Join(context.Cause(ctx), err)
 }
 
@@ -300,7 +300,7 @@ func (t *CrashTest) recordRestart(ctx context.Context, phase crashplan.Phase) (i
 	if problem == "" {
 		return true, nil
 	}
-	t.Omission = fmt.Sprintf("the recording ends with its %s, which failed: %.200s", phase, t.cycle.plan.redactor.Text(problem))
+	t.Omission = fmt.Sprintf("the recording ends with its %s, which failed: %.200s", phase, t.cycle.plan.Redactor.Text(problem))
 	err = t.life.kill(ctx)
 	*h = before
 	return false, err

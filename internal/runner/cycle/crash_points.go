@@ -113,7 +113,7 @@ func (t *CrashTest) Elapsed() time.Duration { return time.Since(t.began) }
 // ActionTarget returns the node for the actions of its system.
 func (t *CrashTest) ActionTarget() system.ActionTarget {
 	n := t.cycle.nodes.node(0)
-	return system.ActionTarget{Server: t.cycle.plan.server, Node: n.Config(), Nodes: t.cycle.nodes.configs(), Run: n.Run}
+	return system.ActionTarget{Server: t.cycle.plan.Server, Node: n.Config(), Nodes: t.cycle.nodes.configs(), Run: n.Run}
 }
 
 // Close removes the node.
@@ -202,7 +202,7 @@ func (t *CrashTest) restart(ctx context.Context, h history.History, at time.Dura
 	if c.nodes.isRunning(0) && at >= t.Ready { // before, the set-up that reads need may be missing
 		unreadable = t.life.reader.read(ctx, t.began.Add(at))
 	}
-	if store, ok := c.plan.server.(cluster.Inspector); ok && c.nodes.isRunning(0) {
+	if store, ok := c.plan.Server.(cluster.Inspector); ok && c.nodes.isRunning(0) {
 		c.inspector.checkIntegrity(ctx, store)
 	}
 	if err := errors.Join(t.life.kill(ctx), context.Cause(ctx)); err != nil {
@@ -210,7 +210,7 @@ func (t *CrashTest) restart(ctx context.Context, h history.History, at time.Dura
 	}
 	crash := t.judge(unreadable)
 	if unreadable != "" {
-		crash.addOutage(t.life.reader.reading, c.plan.settings.recoveryLimit())
+		crash.addOutage(t.life.reader.reading, c.plan.Settings.recoveryLimit())
 	}
 	if crash.Verdict == metrics.Pass {
 		return crash, nil
@@ -231,7 +231,7 @@ func (t *CrashTest) restart(ctx context.Context, h history.History, at time.Dura
 // acknowledged write that could serve as evidence. An invariant that a readable node leaves undecided still counts.
 func (t *CrashTest) judge(unreadable string) Crash {
 	h := &t.cycle.rec.history
-	_, findings := check.EvaluateWith(t.cycle.plan.checkers, h)
+	_, findings := check.EvaluateWith(t.cycle.plan.Checkers, h)
 	findings = slices.DeleteFunc(findings, func(f metrics.Finding) bool {
 		isInvariant := slices.ContainsFunc(h.Invariants, func(v history.Invariant) bool { return v.Name == f.Checker })
 		isUndecided := isInvariant && f.Verdict == metrics.Inconclusive && unreadable == ""

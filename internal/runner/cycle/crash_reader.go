@@ -46,8 +46,8 @@ type crashReader struct {
 // prepare chooses how to read the node, or returns an error if there is no way. Call it before the first operation.
 func (r *crashReader) prepare(ctx context.Context) error {
 	c := r.cycle
-	auditor, canRewind := c.plan.server.(rewindableAuditor)
-	if canRewind && c.plan.workload.Family == history.Applications && SuitsCrashPoints(c.plan.server, history.Applications) {
+	auditor, canRewind := c.plan.Server.(rewindableAuditor)
+	if canRewind && c.plan.Workload.Family == history.Applications && SuitsCrashPoints(c.plan.Server, history.Applications) {
 		r.auditor = crashAuditor{auditor}
 		c.audit.auditor = r.auditor
 		auditor.Forget()
@@ -55,7 +55,7 @@ func (r *crashReader) prepare(ctx context.Context) error {
 		return nil
 	}
 	if c.load.workload.Read == nil || c.load.workload.Finish != nil {
-		return fmt.Errorf("the workload %s cannot be read again after each crash: use one on rows, or an invariant with each", c.plan.workload.Name)
+		return fmt.Errorf("the workload %s cannot be read again after each crash: use one on rows, or an invariant with each", c.plan.Workload.Name)
 	}
 	return nil
 }
@@ -95,7 +95,7 @@ func (r *crashReader) read(ctx context.Context, crashedAt time.Time) (problem st
 
 func (r *crashReader) readRows(ctx context.Context) (problem string) {
 	c := r.cycle
-	limit := c.plan.settings.RestartLimit()
+	limit := c.plan.Settings.RestartLimit()
 	limited, cancel := context.WithTimeout(ctx, limit+limit/10) // an outage must outlast the allowance of the checkers
 	defer cancel()
 	var readings []history.Observation
@@ -113,7 +113,7 @@ func (r *crashReader) readBack(ctx context.Context, crashedAt time.Time) (proble
 	h := &c.rec.history
 	r.auditor.Rewind(crashedAt)
 	h.Invariants = r.auditor.Invariants()
-	h.Expectations.SettleLimit = c.plan.settings.recoveryLimit() // the time of the invariants, in a history without MaxRecovery
+	h.Expectations.SettleLimit = c.plan.Settings.recoveryLimit() // the time of the invariants, in a history without MaxRecovery
 	_ = c.audit.finish(ctx, false)                               // the checkers judge an exit
 	for _, v := range h.Invariants {
 		if n := len(v.Evaluations); n > 0 && v.Evaluations[n-1].Error != "" {

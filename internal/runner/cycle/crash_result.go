@@ -21,8 +21,8 @@ var ErrNoPoint = errors.New("the recording has no such crash point")
 
 // CrashResult turns a crash point into the result of a cycle, and removes the cycle's files. The error says why the test ended early.
 func (r *Runner) CrashResult(ctx context.Context, number int, began time.Time, crash Crash, err error) Result {
-	p := r.plan(number, 1, nil)
-	info := NewInfo(r.Settings, r.Campaign, r.Schedule, number, 1, began)
+	p := &plan{Inputs: r.Inputs, number: number}
+	info := r.NewInfo(number, 1, began)
 	info.Duration = time.Since(began)
 	var result Result
 	gap, hasGap := errors.AsType[*GapError](err)
@@ -31,23 +31,23 @@ func (r *Runner) CrashResult(ctx context.Context, number int, began time.Time, c
 	case crash.Checked > 0 && isDecided:
 		result, err = crash.result(p, info)
 		hasOnlyRestarted := crash.Verdict == metrics.Pass && crash.Acknowledged == 0
-		if p.isGenerated && hasOnlyRestarted && result.Record.Verdict == metrics.Inconclusive {
+		if p.Policy.AllowsMissedFaults && hasOnlyRestarted && result.Record.Verdict == metrics.Inconclusive {
 			result = Result{Record: idleRecord(p, info, "crash points have tested only restarts: no write had to survive them")}
 		}
-	case ctx.Err() == nil && p.isGenerated && hasGap:
+	case ctx.Err() == nil && p.Policy.AllowsMissedFaults && hasGap:
 		result.Record = idleRecord(p, info, "no crash points: "+gap.Error())
 		err = nil
-	case ctx.Err() == nil && p.isGenerated && errors.Is(err, ErrNoPoint):
+	case ctx.Err() == nil && p.Policy.AllowsMissedFaults && errors.Is(err, ErrNoPoint):
 		result.Record = idleRecord(p, info, "no crash points: the node made no such call on its files")
 		err = nil
-	case ctx.Err() == nil && p.isGenerated && !crash.HasStarted: // for example, the service needs several nodes
+	case ctx.Err() == nil && p.Policy.AllowsMissedFaults && !crash.HasStarted: // for example, the service needs several nodes
 		result.Record = idleRecord(p, info, fmt.Sprintf("no crash points, because one node alone did not serve: %.200v", err))
 		err = nil
 	default:
-		result.Record = r.CrashRecord(info, ctx.Err() != nil, p.redactor.Text(fmt.Sprint(err)))
+		result.Record = r.CrashRecord(info, ctx.Err() != nil, p.Redactor.Text(fmt.Sprint(err)))
 		err = nil
 	}
-	if err := errors.Join(err, r.removeFiles(p, result.Record.Verdict)); err != nil {
+	if err := errors.Join(err, r.RemoveFiles(number, result.Record.Verdict)); err != nil {
 		result.StopReason = &event.StopReason{Code: event.HarnessFailed, Message: err.Error()}
 	}
 	return result
@@ -55,7 +55,7 @@ func (r *Runner) CrashResult(ctx context.Context, number int, began time.Time, c
 
 // Record returns the record that a cycle would have if this point decided it.
 func (c *Crash) Record(r *Runner, number int) metrics.Record {
-	result, _ := c.result(r.plan(number, 1, nil), NewInfo(r.Settings, r.Campaign, r.Schedule, number, 1, time.Now())) // only the history can fail
+	result, _ := c.result(&plan{Inputs: r.Inputs, number: number}, r.NewInfo(number, 1, time.Now())) // only the history can fail
 	return result.Record
 }
 
@@ -80,24 +80,24 @@ func (c *Crash) windowOfPoint(cycle int) *history.FaultWindow {
 
 func (c *Crash) result(p *plan, info history.CycleInfo) (Result, error) {
 	window := c.windowOfPoint(p.number)
-	if planned := p.schedule.Faults()[0]; planned.Spec.Name == window.Fault {
+	if planned := p.Schedule.Faults()[0]; planned.Spec.Name == window.Fault {
 		window.Fault = planned.String()
 	}
 	window.Point = c.Point
 	ending := &c.history.FaultWindows[len(c.history.FaultWindows)-1] // the same, unless it follows an error
 	ending.Point = c.Point
 	ending.Unsynced = c.Unsynced
-	c.history.Output = outputOfRestart(p.redactor.Text(string(c.Log)), c.firstLog, window.InjectStarted)
+	c.history.Output = outputOfRestart(p.Redactor.Text(string(c.Log)), c.firstLog, window.InjectStarted)
 	window.Facts["crash_points_checked"] = int64(c.Checked)
 	if c.NeedsTornAppend {
 		window.Limit = "the failure needs a torn append, as ext4 can leave with data=writeback"
 	}
-	h := secret.Fields(p.redactor, &c.history)
-	verdict, findings := check.EvaluateWith(p.checkers, h)
+	h := secret.Fields(p.Redactor, &c.history)
+	verdict, findings := check.EvaluateWith(p.Checkers, h)
 	if c.Verdict == metrics.Fail && verdict != metrics.Fail { // see CrashTest.judge
 		verdict = metrics.Fail
 		unreadable := c.Findings[0]
-		unreadable.Reason = p.redactor.Text(unreadable.Reason)
+		unreadable.Reason = p.Redactor.Text(unreadable.Reason)
 		findings = slices.DeleteFunc(findings, func(f metrics.Finding) bool { return f.Checker == unreadable.Checker })
 		findings = append(findings, unreadable)
 	}
@@ -108,9 +108,9 @@ func (c *Crash) result(p *plan, info history.CycleInfo) (Result, error) {
 
 // idleRecord is the record of a generated cycle whose fault had no effect. Its pass does not count.
 func idleRecord(p *plan, info history.CycleInfo, reason string) metrics.Record {
-	h := p.newHistory()
+	h := p.NewHistory(p.number)
 	h.Expectations.Writes = 0
-	finding := metrics.Finding{Checker: metrics.FaultEffectCheck, Verdict: metrics.Inconclusive, Reason: p.redactor.Text(reason)}
+	finding := metrics.Finding{Checker: metrics.FaultEffectCheck, Verdict: metrics.Inconclusive, Reason: p.Redactor.Text(reason)}
 	record := metrics.NewRecord(info, &h, metrics.Pass, []metrics.Finding{finding})
 	clear(record.Guarantees)
 	record.Profile = &profile.Profile{Gaps: []string{finding.Reason}}

@@ -159,7 +159,7 @@ func (r *trialRun) reach(ctx context.Context) bool {
 		l.enter(r.Phase)
 		patient, cancel := context.WithTimeout(ctx, r.Patience)
 		defer cancel()
-		l.send(ctx, r.Within, l.cycle.plan.settings.clients(), func(int) bool { return !wait.IsClosed(r.hit) })
+		l.send(ctx, r.Within, l.cycle.plan.Settings.clients(), func(int) bool { return !wait.IsClosed(r.hit) })
 		wait.For(patient, r.hit) // a timer may cause the call
 	}
 	return wait.IsClosed(r.hit)
@@ -168,7 +168,7 @@ func (r *trialRun) reach(ctx context.Context) bool {
 func (r *trialRun) end(ctx context.Context) (err error) {
 	switch r.Ending {
 	case crashplan.GoesOn:
-		r.life.send(ctx, r.After, batchPerClient*r.life.cycle.plan.settings.clients(), always)
+		r.life.send(ctx, r.After, batchPerClient*r.life.cycle.plan.Settings.clients(), always)
 	case crashplan.Stops:
 		_, err = r.life.stop(ctx)
 	default:

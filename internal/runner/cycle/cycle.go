@@ -102,11 +102,11 @@ func (c *cycle) ownName(name string) string {
 	return name
 }
 
-// skipsLaterRounds reports whether a cycle of the search ends early: its time is over, or a fault has left the service broken. Further
+// skipsLaterRounds reports whether the cycle ends early: its time is over, or a fault has left the service broken. Further
 // rounds would only wait for their time limits.
 func (c *cycle) skipsLaterRounds() bool {
 	hasAwaitedRecovery := len(c.rec.history.FaultWindows) > 0 && !c.progress.skipsRecovery
-	if !c.plan.isSearch || !hasAwaitedRecovery {
+	if !c.plan.Policy.EndsEarly || !hasAwaitedRecovery {
 		return false
 	}
 	return c.isBroken() || c.audit.hasViolation() || len(c.nodes.down()) > 0 || c.plan.isOverdue()
@@ -115,12 +115,12 @@ func (c *cycle) skipsLaterRounds() bool {
 // isBroken reports whether the nodes have stayed different, or a liveness check has waited in vain.
 func (c *cycle) isBroken() bool {
 	isUnsettled := c.load.workload.Read != nil && !c.settler.hasAgreed
-	return isUnsettled || hasTimedOut(c.rec.history.Liveness, 0, c.plan.settings.recoveryLimit())
+	return isUnsettled || hasTimedOut(c.rec.history.Liveness, 0, c.plan.Settings.recoveryLimit())
 }
 
 // startNodes plans the workload, and waits until all nodes are ready. It starts them on empty data, unless they run already.
 func (c *cycle) startNodes(ctx context.Context) error {
-	configs := NodeConfigs(c.plan.lab, c.plan.settings, c.plan.dir(), c.plan.roles...)
+	configs := NodeConfigs(c.plan.Lab, c.plan.Settings, c.plan.dir(), c.plan.System.Roles...)
 	if err := c.load.connect(ctx, configs, c.cleanup); err != nil {
 		return err
 	}
@@ -153,7 +153,7 @@ func (c *cycle) startNodes(ctx context.Context) error {
 }
 
 func (c *cycle) launchNodes(ctx context.Context) error {
-	ready, cancel := c.plan.settings.ReadyContext(ctx)
+	ready, cancel := c.plan.Settings.ReadyContext(ctx)
 	defer cancel()
 	if err := c.nodes.start(ready); err != nil {
 		return err
@@ -169,7 +169,7 @@ func (c *cycle) launchNodes(ctx context.Context) error {
 // resumeNodes replaces the start of the nodes on a cluster that runs already.
 func (c *cycle) resumeNodes(ctx context.Context) {
 	c.usage.resetCPU(ctx)
-	ready, cancel := c.plan.settings.ReadyContext(ctx)
+	ready, cancel := c.plan.Settings.ReadyContext(ctx)
 	defer cancel()
 	c.observer.observeStart(ctx, ready)
 }
@@ -287,7 +287,7 @@ func (c *cycle) settleAll(ctx context.Context) error {
 	return cmp.Or(c.faults.operator.kill(ctx), errLateExit)
 }
 
-// awaitWork lets the workers finish the jobs of a round that has settled. If they do not, the search restarts no further node.
+// awaitWork lets the workers finish the jobs of a round that has settled. If they do not, that counts as an outage.
 func (c *cycle) awaitWork(ctx context.Context) error {
 	isDone := c.work.await(ctx)
 	c.load.recordOperations()
@@ -319,8 +319,8 @@ func (c *cycle) finalRead(ctx context.Context) error {
 	if err := c.settler.readAtEnd(ctx); err != nil {
 		return err
 	}
-	if c.plan.schedule.Watch > 0 {
-		wait.Sleep(ctx, c.plan.schedule.Watch)
+	if c.plan.Schedule.Watch > 0 {
+		wait.Sleep(ctx, c.plan.Schedule.Watch)
 		if err := c.settler.readAtEnd(ctx); err != nil {
 			return err
 		}

@@ -61,9 +61,10 @@ func TestFaultWaitsForAcknowledgement(t *testing.T) {
 	t.Parallel()
 	const writes, clients = 40, 8
 	for seed := range Seed(50) {
-		p := &plan{settings: Settings{
+		p := &plan{}
+		p.Settings = Settings{
 			Writes: writes, Concurrency: clients, Seed: seed, Guarantees: history.Guarantees{ManualFailover: true},
-		}}
+		}
 		if at := drawTrigger(p, &scheduledFault{}, writes, trigger{}); at.sent <= clients || at.sent > writes {
 			t.Errorf("seed %v: the fault starts after %d writes, want more than %d", seed, at.sent, clients)
 		}
@@ -157,8 +158,8 @@ func TestCrashRecord(t *testing.T) {
 		t.Fatal(err)
 	}
 	settings := Settings{Nodes: 3, Quorum: 2, Writes: 10}
-	runner := Runner{Settings: settings, Schedule: fault}
-	info := NewInfo(settings, "id", fault, 7, 1, time.Now())
+	runner := Runner{Inputs: Inputs{Try: Try{Settings: settings, Schedule: fault}}}
+	info := runner.NewInfo(7, 1, time.Now())
 	if r := runner.CrashRecord(info, false, "killed"); r.Interrupted || r.HarnessError == nil || r.Cycle != 7 {
 		t.Errorf("record of a shard that died: %+v", r)
 	}
@@ -183,7 +184,7 @@ func parse(text string) (schedule.Schedule, error) {
 func onFakeCluster(s Settings) *cycle {
 	d := newDeployment()
 	d.nodes.cluster = fakeCluster{size: s.Nodes}
-	return newCycle(&plan{settings: s}, d, &pastCycles{})
+	return newCycle(&plan{Inputs: Inputs{Try: Try{Settings: s}}}, d, &pastCycles{})
 }
 
 // fakeCluster is a lab.Cluster without processes.

@@ -48,26 +48,24 @@ type databaseObserver struct {
 // open decides whether the cycle compares the database, and prepares that. Call it before a chain. It connects to nothing yet.
 func (d *databaseObserver) open(bursts *clients.Bursts) {
 	d.bursts = bursts
-	app, isApplication := d.plan.server.(describedApplication)
-	if d.observer != nil || !isApplication || d.isAttached || d.load.workload.BeginAgain == nil || d.plan.experiment != nil {
+	app, isApplication := d.plan.Server.(describedApplication)
+	if d.observer != nil || !isApplication || d.isAttached || d.load.workload.BeginAgain == nil || d.plan.Policy.ComparesDatabase == CompareNever {
 		return
 	}
 	isCompared, isGuaranteed, except := app.AllOrNothing()
-	// A replay or a trial only asks for the verdict, and would have to learn the baselines on each cluster.
-	isRepetition := d.plan.isGenerated && !d.plan.isSearch
 	d.sampler.Servers = app.SQLServers(d.nodes.configs())
-	isWorthListing := !isRepetition && len(d.sampler.Servers) > 0
+	isWorthListing := d.plan.Policy.ComparesDatabase == CompareIfPossible && len(d.sampler.Servers) > 0
 	isWanted := isGuaranteed || isWorthListing
 	if !isCompared || !isWanted {
 		return
 	}
 	for i := range d.sampler.Servers {
 		d.sampler.Servers[i].Dial = func(ctx context.Context, _, address string) (net.Conn, error) {
-			return portguard.Dial(portguard.With(ctx, d.plan.lab), &net.Dialer{}, address)
+			return portguard.Dial(portguard.With(ctx, d.plan.Lab), &net.Dialer{}, address)
 		}
 	}
-	if !d.knowledge.IsLearned && d.plan.baselines != nil {
-		_ = json.Unmarshal(d.plan.baselines, d.knowledge) // without them, the cycle learns its own
+	if !d.knowledge.IsLearned && d.plan.Baselines != nil {
+		_ = json.Unmarshal(d.plan.Baselines, d.knowledge) // without them, the cycle learns its own
 	}
 	if len(d.sampler.Servers) == 0 {
 		d.knowledge.IsLearned = true
@@ -80,7 +78,7 @@ func (d *databaseObserver) open(bursts *clients.Bursts) {
 }
 
 func (d *databaseObserver) configOf(app application.Server) effects.Config {
-	config := effects.Config{Patience: d.plan.settings.recoveryLimit(), IsOver: d.plan.isOverdue}
+	config := effects.Config{Patience: d.plan.Settings.recoveryLimit(), IsOver: d.plan.isOverdue}
 	for _, o := range app.Operations() {
 		if !o.IsRead {
 			config.Operations = append(config.Operations, o.Name)
@@ -89,8 +87,8 @@ func (d *databaseObserver) configOf(app application.Server) effects.Config {
 			config.Retried = append(config.Retried, o.Name)
 		}
 	}
-	for node := range d.plan.settings.Nodes {
-		role := d.plan.roles.Of(node)
+	for node := range d.plan.Settings.Nodes {
+		role := d.plan.System.Roles.Of(node)
 		isDatabase := slices.ContainsFunc(d.sampler.Servers, func(s sqlstate.Server) bool { return s.Node == node })
 		isWorker := !role.Serves && role.IsTested() && !isDatabase
 		config.HasWorkers = config.HasWorkers || isWorker
@@ -190,7 +188,7 @@ func (d *databaseObserver) windows() (all []history.FaultWindow) {
 }
 
 func (d *databaseObserver) rest(ctx context.Context) bool {
-	limited, cancel := context.WithTimeout(ctx, d.plan.settings.recoveryLimit())
+	limited, cancel := context.WithTimeout(ctx, d.plan.Settings.recoveryLimit())
 	defer cancel()
 	return d.bursts.Rest(limited)
 }
@@ -211,7 +209,7 @@ func (d *databaseObserver) endsCycle() bool {
 	if d.observer == nil {
 		return false
 	}
-	needsNewCluster := d.cluster.IsSpent && d.plan.isSearch
+	needsNewCluster := d.cluster.IsSpent && d.plan.Policy.EndsEarly
 	return d.observer.HasFailed() || needsNewCluster
 }
 

@@ -27,7 +27,7 @@ type diskOperator struct {
 
 // due returns the running nodes that need a restart.
 func (o diskOperator) due() (nodes []int) {
-	if !o.plan.place.IsDisposable() {
+	if !o.plan.Place.IsDisposable() {
 		return nil
 	}
 	o.rec.withHistory(func(h *history.History) {
@@ -35,7 +35,7 @@ func (o diskOperator) due() (nodes []int) {
 			nodes = append(nodes, owed.SurvivorsOfDiskError(h, w, history.Unbounded)...)
 		}
 		nodes = slices.DeleteFunc(nodes, func(node int) bool {
-			return !owed.NeedsRestartAfterDiskError(o.plan.settings.Guarantees, h.Roles.Of(node))
+			return !owed.NeedsRestartAfterDiskError(o.plan.Settings.Guarantees, h.Roles.Of(node))
 		})
 	})
 	slices.Sort(nodes)

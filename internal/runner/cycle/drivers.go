@@ -35,8 +35,8 @@ type driverSet struct {
 }
 
 func newDriverSet(p *plan, rec *recorder, nodes *nodeSet, duty *dutyTracker, past *pastCycles) *driverSet {
-	runner, _ := p.server.(application.DriverRunner)
-	if p.experiment != nil && p.experiment.SkipsDrivers {
+	runner, _ := p.Server.(application.DriverRunner)
+	if p.Policy.SkipsDrivers {
 		runner = nil
 	}
 	return &driverSet{plan: p, rec: rec, nodes: nodes, duty: duty, past: past, runner: runner, stopRepeating: func() {}}
@@ -156,7 +156,7 @@ func (s *driverSet) startEach(selects func(history.Driver) bool, do func(driver 
 // runUntilPassed repeats a driver until it passes, or until a run has failed that began after the recovery limit.
 func (s *driverSet) runUntilPassed(ctx context.Context, driver, turn int, kind history.DriverRun) history.DriverRun {
 	last := s.run(ctx, driver, turn, kind)
-	deadline := last.Began + s.plan.settings.recoveryLimit()
+	deadline := last.Began + s.plan.Settings.recoveryLimit()
 	for pause := driverInterval; !last.Passed && last.Problem == "" && last.Began < deadline; pause = min(2*pause, time.Second) {
 		if s.nodes.checkExits() != nil || !wait.Sleep(ctx, pause) {
 			break
@@ -186,7 +186,7 @@ func (s *driverSet) run(ctx context.Context, driver, turn int, kind history.Driv
 func (s *driverSet) target(ctx context.Context, turn int) int {
 	nodes := s.rec.history.Writers
 	if len(nodes) == 0 {
-		nodes = s.plan.roles.Serving(s.plan.settings.Nodes)
+		nodes = s.plan.System.Roles.Serving(s.plan.Settings.Nodes)
 	}
 	owing := s.duty.owing()
 	for _, isFit := range []func(int) bool{s.nodes.isRunning, func(node int) bool { return slices.Contains(owing, node) }} {
@@ -195,7 +195,7 @@ func (s *driverSet) target(ctx context.Context, turn int) int {
 		}
 	}
 	if len(s.rec.history.Writers) == 0 { // nodeSet.leader would change the history while other stages read it
-		if leader, err := s.plan.server.Leader(ctx, s.nodes.configs()); err == nil && slices.Contains(nodes, leader) {
+		if leader, err := s.plan.Server.Leader(ctx, s.nodes.configs()); err == nil && slices.Contains(nodes, leader) {
 			return leader
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"chaosctl/faults/fault"
+	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
@@ -19,7 +20,8 @@ type Experiment struct {
 	// Fault is healed right after its injection. It may be nil.
 	Fault        *fault.Fault
 	SkipsDrivers bool
-	Operations   int // the number of operations in each round; 0 for operationsPerLoad
+	Observes     profile.Subject // as in Try
+	Operations   int             // the number of operations in each round; 0 for operationsPerLoad
 
 	losesData    bool // the killed nodes return without the changes of the cycle
 	watchesFiles bool // watch the writes outside the nodes' folders; without losesData, also the reads
@@ -52,14 +54,16 @@ func (e *Experiment) loads() int {
 
 // RunExperiment runs an experiment in place of the schedule. Like any cycle, it may leave its cluster to the next one.
 func (r *Runner) RunExperiment(ctx context.Context, number int, e Experiment) Result {
-	planned, settings := r.Schedule, r.Settings
-	defer func() {
-		r.Schedule = planned
-		r.Settings = settings
-		r.experiment = nil
-	}()
-	r.experiment = &e
-	r.Schedule = schedule.Schedule{Name: "control", Rounds: make([]schedule.Round, e.loads()), Options: schedule.Options{Work: planned.Work}}
+	planned := r.Try
+	defer func() { r.Try = planned }()
+	r.Try = Try{
+		Schedule:   schedule.Schedule{Name: "control", Rounds: make([]schedule.Round, e.loads()), Options: schedule.Options{Work: planned.Schedule.Work}},
+		Settings:   planned.Settings,
+		Workload:   planned.Workload,
+		Policy:     Policy{IsControl: true, SingleAttempt: true, SkipsDrivers: e.SkipsDrivers, ComparesDatabase: CompareNever},
+		Observes:   e.Observes,
+		experiment: &e,
+	}
 	r.Settings.Writes = cmp.Or(e.Operations, operationsPerLoad) * e.loads()
 	r.Settings.Guarantees.Bounded = false // so few operations show no leak
 	return r.Run(ctx, number, 1)

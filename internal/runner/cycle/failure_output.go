@@ -33,7 +33,7 @@ func logsOf(dir string, h *history.History) (logs []output.Log) {
 
 // unusualOutput selects the lines for the history of a failed cycle, whose cluster has stopped.
 func unusualOutput(p *plan, rec *recorder, logs *logState) []history.OutputLine {
-	selection := output.Selection{Start: rec.started, Redact: p.redactor.Text}
+	selection := output.Selection{Start: rec.started, Redact: p.Redactor.Text}
 	disturbed := logs.disturbed
 	if disturbed.IsZero() { // the load alone has caused the failure
 		disturbed = rec.started
@@ -69,5 +69,5 @@ func keepMergedLog(p *plan, rec *recorder, to string) error {
 	if err := os.MkdirAll(to, 0o755); err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(to, output.MergedFile), []byte(p.redactor.Text(text)), 0o644)
+	return os.WriteFile(filepath.Join(to, output.MergedFile), []byte(p.Redactor.Text(text)), 0o644)
 }

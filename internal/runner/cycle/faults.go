@@ -33,11 +33,11 @@ type faultRunner struct {
 
 // prepare sets up the cluster for every fault of the schedules that may run on it.
 func (r *faultRunner) prepare(ctx context.Context) error {
-	if r.plan.schedule.CrashPoints > 0 { // a CrashTest brings its own disk
+	if r.plan.Schedule.CrashPoints > 0 { // a CrashTest brings its own disk
 		return nil
 	}
 	var all []*scheduledFault
-	for _, s := range append([]schedule.Schedule{r.plan.schedule}, r.plan.later...) {
+	for _, s := range append([]schedule.Schedule{r.plan.Schedule}, r.plan.Later...) {
 		rounds := scheduleFaults(s)
 		for _, faults := range rounds {
 			for i := range faults {
@@ -75,26 +75,26 @@ func prepareRunning(ctx context.Context, d *deployment, s schedule.Schedule) boo
 }
 
 func (r *faultRunner) faultsOf(round int) []scheduledFault {
-	if r.plan.experiment != nil { // it may run on a cluster that was prepared for another one
+	if len(r.plan.Schedule.Faults()) == 0 { // such a schedule may run on a cluster that was prepared for another one
 		return nil
 	}
-	return r.prepared[r.plan.schedule.String()][round]
+	return r.prepared[r.plan.Schedule.String()][round]
 }
 
 // needsPrimary reports whether a fault of a round must interrupt a write to the primary.
 func (r *faultRunner) needsPrimary(round int) bool {
 	isMidWrite := func(f scheduledFault) bool { return f.Spec.Coverage.MidWrite }
-	return !r.plan.isSearch && slices.ContainsFunc(r.faultsOf(round), isMidWrite)
+	return !r.plan.Policy.LimitsFaultWaits && slices.ContainsFunc(r.faultsOf(round), isMidWrite)
 }
 
 // runRound runs the faults of a round beside a part of the load.
 func (r *faultRunner) runRound(ctx context.Context, index int, load roundLoad) error {
 	faults := slices.Clone(r.faultsOf(index))
-	isTimed := r.plan.schedule.IsTimed() || !r.plan.hasOperations()
+	isTimed := r.plan.Schedule.IsTimed() || !r.plan.hasOperations()
 	closed := make(chan struct{})
 	begun := make(chan struct{})
 	if load.bursts != nil {
-		load.solo = r.plan.schedule.Rounds[index].Operation()
+		load.solo = r.plan.Schedule.Rounds[index].Operation()
 	}
 	windows := &windowRecorder{plan: r.plan, rec: r.rec, nodes: r.nodes, isSolo: load.solo != ""}
 	current := &round{
@@ -112,7 +112,7 @@ func (r *faultRunner) runRound(ctx context.Context, index int, load roundLoad) e
 		faults:     faults,
 		isTimed:    isTimed,
 		isAttached: r.attached != nil,
-		length:     r.plan.schedule.Length(index),
+		length:     r.plan.Schedule.Length(index),
 		begun:      begun,
 		begin:      sync.OnceFunc(func() { close(begun) }),
 		closed:     closed,

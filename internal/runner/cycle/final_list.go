@@ -28,7 +28,7 @@ type finalList struct {
 
 // reader returns nil unless the description has both a list and a single read.
 func (l *finalList) reader() cluster.RowReader {
-	if l.plan.traits.ReadsSingleKeys {
+	if l.plan.System.Traits().ReadsSingleKeys {
 		return nil
 	}
 	return describedReader(l.plan)
@@ -42,7 +42,7 @@ func (l *finalList) calibrate(ctx context.Context, namespace, writtenID string) 
 	}
 	if !l.past.read.isKnown && len(l.plan.precededBy) == 0 {
 		n := l.nodes.node(l.nodes.writer(ctx)).Config()
-		if l.plan.traits.ReadsSingleKeys { // a full read would meet the keys of refused writes
+		if l.plan.System.Traits().ReadsSingleKeys { // a full read would meet the keys of refused writes
 			l.past.read = calibrateRead(ctx, reader, n, history.Row{ID: writtenID})
 		} else if rows := l.observer.readNode(ctx, history.DuringLoad, n.Index, namespace).Rows; len(rows) > 0 {
 			l.past.read = calibrateRead(ctx, reader, n, rows[0])

@@ -46,11 +46,14 @@ func simulate(t *testing.T, text string, test func(*testing.T, *fixture), more .
 			Nodes: 3, Quorum: 2, Writes: 100, Concurrency: 8, ProbeRate: 20, Threshold: 0.995, Seed: 1, Workload: workload.Default,
 			QuorumTimeout: 200 * time.Millisecond, SettleTimeout: 10 * time.Second, MaxRecovery: 5 * time.Second, Guarantees: kind.Defaults.Guarantees,
 		}.With(planned.Options)
-		r := &cycle.Runner{
-			Settings: settings, Campaign: "test", Schedule: planned, Lab: store.Lab, Log: kind.Log, Checkers: check.All(),
-			Server:  kind.Open(system.Options{Timeout: cycle.WriteTimeout(settings, planned)}),
-			WorkDir: t.TempDir(), LogDir: func(number int) string { return filepath.Join(logs, fmt.Sprint(number)) }, Emit: func(event.Event) {},
-		}
+		server := kind.Open(system.Options{Timeout: cycle.WriteTimeout(settings, planned)})
+		logDir := func(number int) string { return filepath.Join(logs, fmt.Sprint(number)) }
+		r := &cycle.Runner{Inputs: cycle.Inputs{
+			Service: cycle.Service{System: system.Kind{Log: kind.Log}, Server: server, Checkers: check.All()},
+			Host:    cycle.Host{Lab: store.Lab, WorkDir: t.TempDir(), LogDir: logDir, Emit: func(event.Event) {}},
+			Series:  cycle.Series{Campaign: "test"},
+			Try:     cycle.Try{Schedule: planned, Settings: settings},
+		}}
 		for _, w := range workload.All() {
 			if w.Name == settings.Workload {
 				r.Workload = w.Kind()

@@ -49,7 +49,7 @@ type healer struct {
 func (h *healer) keepActive(ctx context.Context, active fault.Injection, f *scheduledFault) error {
 	window := h.windows.of(active, f)
 	h.rec.decide(string(f.purpose("nodes")), "%v", window.Nodes)
-	healNow := h.plan.healSignal.Next() // before the event, which may cause the signal
+	healNow := h.plan.Heal.Next() // before the event, which may cause the signal
 	h.rec.emitFault(event.FaultInjected, window)
 	h.cleanup.push(func(context.Context) error {
 		h.windows.addRequests(window.ID, injection.Requests(active))
@@ -106,7 +106,7 @@ func (h *healer) restartAfter(ctx context.Context, f *scheduledFault, w history.
 		h.waitingGuests.Add(1)
 		h.starting.Go(func() {
 			defer h.waitingGuests.Add(-1)
-			if h.plan.roles.Of(guest).IsFrontEnd() || len(cluster.Dependencies(h.plan.server, guest)) > 0 {
+			if h.plan.System.Roles.Of(guest).IsFrontEnd() || len(cluster.Dependencies(h.plan.Server, guest)) > 0 {
 				owners.Wait()
 			}
 			h.guests.Lock()
@@ -135,7 +135,7 @@ func (h *healer) launch(ctx context.Context, f *scheduledFault, w history.FaultW
 				return
 			}
 			defer time.AfterFunc(leases.MaxBoot, booted).Stop()
-			ready, cancel := until(ctx, h.expired, fmt.Errorf("not ready within %v after the faults", h.plan.settings.RestartLimit()))
+			ready, cancel := until(ctx, h.expired, fmt.Errorf("not ready within %v after the faults", h.plan.Settings.RestartLimit()))
 			defer cancel()
 			restart := h.nodes.startJoined(ready, node)
 			restart.Signaled = w.InjectStarted
@@ -152,7 +152,7 @@ func (h *healer) launch(ctx context.Context, f *scheduledFault, w history.FaultW
 // awaitRestarts waits for the restarted nodes after the last heal of a round. Without a quorum it waits only briefly: such a node may never
 // be ready, and is restarted with the others after the round.
 func (h *healer) awaitRestarts() {
-	limit := h.plan.settings.RestartLimit()
+	limit := h.plan.Settings.RestartLimit()
 	if !h.nodes.mustServe() && h.waitingGuests.Load() == 0 {
 		limit = readyWithoutQuorum
 	}

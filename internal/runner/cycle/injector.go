@@ -61,12 +61,12 @@ func (in *injector) injectWhenFree(ctx context.Context, f *scheduledFault) (faul
 		Rand:         in.plan.stream(f.purpose(forFault)),
 		Elapsed:      in.rec.elapsed,
 		Pacer:        f.pacer,
-		ReadyTimeout: in.plan.settings.RestartLimit(),
+		ReadyTimeout: in.plan.Settings.RestartLimit(),
 		Choose:       func(shuffled []int, count int) ([]int, error) { return in.choose(f, shuffled, count) },
 	}
 	for {
 		moment.Primary = in.primary(ctx, f)
-		aim := f.Aim(in.plan.settings.Nodes, moment.Primary)
+		aim := f.Aim(in.plan.Settings.Nodes, moment.Primary)
 		if aim.Count == 1 && len(f.preferred) == 1 && slices.Contains(aim.Among, f.preferred[0]) {
 			aim.Among = f.preferred
 		}
@@ -97,7 +97,7 @@ func (in *injector) injectWhenFree(ctx context.Context, f *scheduledFault) (faul
 const leaderPatience = 50 * time.Millisecond
 
 func (in *injector) primary(ctx context.Context, f *scheduledFault) int {
-	if len(f.start) > 0 && f.ignoresPrimary(in.plan.settings.Nodes) {
+	if len(f.start) > 0 && f.ignoresPrimary(in.plan.Settings.Nodes) {
 		var cancel func()
 		ctx, cancel = context.WithTimeout(ctx, leaderPatience)
 		defer cancel()
@@ -105,7 +105,7 @@ func (in *injector) primary(ctx context.Context, f *scheduledFault) int {
 	if len(in.rec.history.Writers) == 0 {
 		return in.nodes.leader(ctx, in.part.Primary())
 	}
-	if len(in.plan.roles) > 0 {
+	if len(in.plan.System.Roles) > 0 {
 		in.nodes.askLeader(ctx) // for the history: a node behind the front ends may lead
 	}
 	return in.nodes.firstWriter()
@@ -118,7 +118,7 @@ func (in *injector) namedByOthers(f *scheduledFault, primary int) (nodes []int) 
 		other := &in.faults[i]
 		isConflicting := other != f && other.Spec.ConflictKey == f.Spec.ConflictKey
 		if isConflicting && len(other.start) == 0 {
-			if aim := other.Aim(in.plan.settings.Nodes, primary); aim.Count == len(aim.Among) {
+			if aim := other.Aim(in.plan.Settings.Nodes, primary); aim.Count == len(aim.Among) {
 				nodes = append(nodes, aim.Among...)
 			}
 		}
@@ -144,11 +144,11 @@ func (in *injector) injectIntoLoad(ctx context.Context, f *scheduledFault, m inj
 	case len(f.preferred) > 0: // a fault that follows an event starts without delay
 		in.part.Burst(ctx, 0)
 	case in.bursts != nil: // the burst around a fault has one change for every two clients
-		in.part.Burst(ctx, 1+in.plan.stream(f.purpose(forMoment)).IntN((in.plan.settings.clients()+1)/2))
+		in.part.Burst(ctx, 1+in.plan.stream(f.purpose(forMoment)).IntN((in.plan.Settings.clients()+1)/2))
 	default:
-		in.part.Burst(ctx, 1+in.plan.stream(f.purpose(forMoment)).IntN(in.plan.settings.clients()))
+		in.part.Burst(ctx, 1+in.plan.stream(f.purpose(forMoment)).IntN(in.plan.Settings.clients()))
 	}
-	return in.nodes.harness.Inject(ctx, f.WithDrawn(in.plan.drawn[in.plan.windowID(f)]), m)
+	return in.nodes.harness.Inject(ctx, f.WithDrawn(in.plan.Drawn[in.plan.windowID(f)]), m)
 }
 
 // choose is fault.Target.Choose. It prefers the node of the fault's event, and then those that no other fault of the round names.

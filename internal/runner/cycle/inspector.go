@@ -47,14 +47,14 @@ func (in *inspector) collectAssertions(ctx context.Context) {
 	if in.plan.isRetryOnCluster() { // the last attempt leaves no record, and a process reports each result only once
 		results = in.lastResults
 	}
-	results = append(results, in.assertions.Collect(context.WithoutCancel(ctx), in.plan.redactor)...)
+	results = append(results, in.assertions.Collect(context.WithoutCancel(ctx), in.plan.Redactor)...)
 	in.lastResults = results
 	in.rec.history.Assertions = results
 }
 
 // compareFiles records the kinds of files that the nodes have created or removed since the last call, as by a rotation or a snapshot.
 func (in *inspector) compareFiles() {
-	if !in.plan.isGenerated || in.isAttached {
+	if !in.plan.Policy.CollectsBehaviours || in.isAttached {
 		return
 	}
 	for node, config := range in.nodes.configs() {
@@ -74,7 +74,7 @@ func (in *inspector) stopNodes(ctx context.Context) error {
 			_ = in.logs.scan(i, n) // while its folder can still take a write; the scan below reports errors
 		}
 	}
-	if store, ok := in.plan.server.(cluster.Inspector); ok && in.nodes.wasReady {
+	if store, ok := in.plan.Server.(cluster.Inspector); ok && in.nodes.wasReady {
 		in.checkIntegrity(ctx, store)
 	}
 	err := in.nodes.cluster.Close(ctx)

@@ -63,7 +63,7 @@ type audit struct {
 }
 
 func newAudit(p *plan, rec *recorder, nodes *nodeSet, load *loadDriver) *audit {
-	auditor, _ := p.server.(Auditor)
+	auditor, _ := p.Server.(Auditor)
 	return &audit{plan: p, rec: rec, nodes: nodes, auditor: auditor, backlog: newWorkBacklog(p, load)}
 }
 
@@ -139,7 +139,7 @@ func (a *audit) finish(ctx context.Context, isInOutage bool) error {
 	if !isInOutage {
 		a.probeTime = leastProbeTime + a.allowance - a.backlog.fixed
 	}
-	limit := a.plan.settings.recoveryLimit()
+	limit := a.plan.Settings.recoveryLimit()
 	a.evaluateUntil(ctx, holdsEventually, limit+min(a.allowance, maxBacklogTime), func(e history.Evaluation) bool {
 		lacksOnlyResponses := e.Missing != nil && e.Missing.Unanswered == e.Missing.Count
 		hasFailed := e.Error != "" || lacksOnlyResponses
@@ -183,7 +183,7 @@ func (a *audit) startEach(ctx context.Context, selects func(history.Invariant) b
 func (a *audit) nodesOf(v history.Invariant) []int {
 	nodes := a.nodes.readable()
 	if v.At != "" {
-		nodes = a.plan.roles.Members(v.At)
+		nodes = a.plan.System.Roles.Members(v.At)
 	}
 	return slices.DeleteFunc(nodes, func(node int) bool { return !a.nodes.isRunning(node) })
 }
@@ -194,7 +194,7 @@ func (a *audit) evaluate(ctx context.Context, index int, name string, node int) 
 	e.CaughtUp = hasCaughtUp
 	if e.Final && !e.Holds && !a.mustHoldAlways(name) {
 		e.Allowance = a.allowance
-		if a.plan.isSearch {
+		if a.plan.Policy.DefersWorkChecks {
 			a.addEarlierWait(index, &e)
 		}
 	}
@@ -206,7 +206,7 @@ func (a *audit) evaluate(ctx context.Context, index int, name string, node int) 
 	return e
 }
 
-// addEarlierWait avoids waiting twice for the same broken invariant. The search injects no fault once an invariant is overdue, so the wait
+// addEarlierWait avoids waiting twice for the same broken invariant. No fault follows once an invariant is overdue, so the wait
 // in the chain and the final wait are one wait, and their times add up.
 //
 // The liveness check has sent further operations in between. If the final evaluation misses more than the earlier one, those operations

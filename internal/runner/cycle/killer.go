@@ -47,7 +47,7 @@ type reach struct {
 // prepare sets up the watch on files outside the nodes' folders, if the experiment asks for it. Call it before the nodes start.
 func (k *killer) prepare(ctx context.Context) {
 	e := k.plan.experiment
-	if e != nil && e.watchesFiles && k.plan.place.Can(lab.LocalProcesses) {
+	if e != nil && e.watchesFiles && k.plan.Place.Can(lab.LocalProcesses) {
 		k.outside = profiler.NewOutsideWatch(ctx, k.nodes.all(), k.nodes.harness.Hooks, !e.losesData)
 	}
 }
@@ -58,12 +58,12 @@ func (k *killer) copyOf(node int) string {
 
 // rememberData copies the folders of the nodes that will lose data. They are all stopped meanwhile, so that the copies fit each other.
 func (k *killer) rememberData(ctx context.Context) error {
-	if !k.plan.place.Can(lab.LocalFiles) {
+	if !k.plan.Place.Can(lab.LocalFiles) {
 		return nil
 	}
 	nodes := slices.Concat(k.plan.experiment.Kills...)
 	for _, node := range nodes {
-		isExternal := func(guest int) bool { return k.plan.roles.Of(guest).External }
+		isExternal := func(guest int) bool { return k.plan.System.Roles.Of(guest).External }
 		if slices.ContainsFunc(lifecycle.ControlsOf(k.nodes.node(node)).Guests, isExternal) {
 			return fmt.Errorf("an external role mounts a volume of %s", k.nodes.label(node))
 		}
@@ -111,7 +111,7 @@ func (k *killer) addBacklog(ctx context.Context) error {
 		return nil
 	}
 	node := k.nodes.writer(ctx)
-	deadline := k.rec.elapsed() + k.plan.settings.recoveryLimit()
+	deadline := k.rec.elapsed() + k.plan.Settings.recoveryLimit()
 	poll(ctx, func(int) (hasBacklog bool) { // a rate limit may refuse all of them
 		for range backlog {
 			a := clients.Direct{Load: k.load.clients}.Do(ctx, node, func(call load.Call) (load.Request, bool) { return probe(call), true })
@@ -120,7 +120,7 @@ func (k *killer) addBacklog(ctx context.Context) error {
 				k.outside.NoteAcknowledged()
 			}
 		}
-		return hasBacklog || k.plan.workload.Family != history.Queues || k.rec.elapsed() > deadline
+		return hasBacklog || k.plan.Workload.Family != history.Queues || k.rec.elapsed() > deadline
 	})
 	k.load.recordOperations()
 	return nil
@@ -176,7 +176,7 @@ func (k *killer) record(w history.FaultWindow, err error) error {
 }
 
 func (k *killer) takeData(ctx context.Context, nodes []int) (err error) {
-	if !k.plan.place.Can(lab.LocalFiles) {
+	if !k.plan.Place.Can(lab.LocalFiles) {
 		return k.removeRow(ctx, nodes)
 	}
 	for _, node := range nodes {
@@ -196,7 +196,7 @@ func restoreFiles(ctx context.Context, dir, copied string) error {
 // removeRow deletes the last acknowledged row from the nodes' files. It replaces restoreFiles for nodes on other hosts, and needs an
 // adapter that knows the format of those files.
 func (k *killer) removeRow(ctx context.Context, nodes []int) error {
-	store, isKnown := k.plan.server.(cluster.Inspector)
+	store, isKnown := k.plan.Server.(cluster.Inspector)
 	acked := slices.DeleteFunc(k.rec.history.Acked(), func(op history.Operation) bool { return op.Namespace != "" })
 	if !isKnown || len(acked) == 0 {
 		return errors.New("the files of the nodes are out of reach")
@@ -215,7 +215,7 @@ func (k *killer) removeRow(ctx context.Context, nodes []int) error {
 
 // noteSparedData notes the volumes that a loss has spared, because no node has them on its own disk.
 func (k *killer) noteSparedData(nodes []int) {
-	s, hasVolumes := k.plan.server.(injection.VolumeSharer)
+	s, hasVolumes := k.plan.Server.(injection.VolumeSharer)
 	if !hasVolumes {
 		return
 	}

@@ -41,7 +41,7 @@ type livenessChecker struct {
 
 // start begins the liveness checks. Call it after the warm-up, with the namespace of the warm-up.
 func (l *livenessChecker) start(ctx context.Context, namespace string) {
-	if l.plan.settings.ProbeRate == 0 {
+	if l.plan.Settings.ProbeRate == 0 {
 		return
 	}
 	config := l.config(namespace)
@@ -69,7 +69,7 @@ func (l *livenessChecker) findCauses(ctx context.Context, life liveness.Life, re
 }
 
 func (l *livenessChecker) config(namespace string) liveness.Config {
-	s := l.plan.settings
+	s := l.plan.Settings
 	return liveness.Config{
 		Clients:      clients.Direct{Load: l.load.clients},
 		Workload:     l.load.workload,
@@ -77,15 +77,15 @@ func (l *livenessChecker) config(namespace string) liveness.Config {
 		Nodes:        l.nodes.configs(),
 		Serving:      l.rec.history.Serving(),
 		Writers:      l.rec.history.Writers,
-		Traits:       l.plan.traits,
+		Traits:       l.plan.System.Traits(),
 		Invariants:   l.invariants(),
 		Limit:        s.recoveryLimit(),
 		IsJudged:     s.MaxRecovery > 0 && !l.plan.losesData(), // a loss may break any operation for good
 		Interval:     time.Duration(float64(time.Second) / s.ProbeRate),
-		IsBrief:      l.past.hasFinished && l.past.wasShort && !l.plan.isGenerated,
+		IsBrief:      l.past.hasFinished && l.past.wasShort && !l.plan.Policy.KeepsFullChecklist,
 		IsSparse:     l.plan.hasBursts(),
 		IsPaced:      s.Rate > 0,
-		IsSurvey:     l.plan.observes == profile.Operations && s.Rate == 0,
+		IsSurvey:     l.plan.Observes == profile.Operations && s.Rate == 0,
 		Elapsed:      l.rec.elapsed,
 		Owing:        l.duty.owing,
 		Survivors:    l.duty.survivors,
@@ -97,7 +97,7 @@ func (l *livenessChecker) config(namespace string) liveness.Config {
 }
 
 func (l *livenessChecker) takesSample() bool {
-	if l.plan.schedule.Work >= slowWork {
+	if l.plan.Schedule.Work >= slowWork {
 		return false
 	}
 	return !l.past.hasFinished || l.rec.elapsed() > shortCycle
@@ -114,7 +114,7 @@ func (l *livenessChecker) recovered() (at time.Duration, hasHadFault bool) {
 // known returns the operations that the service has served in earlier cycles with the same workload and number of nodes, and their
 // latencies. A cycle on a reused cluster gets a copy, so that only cycles on new clusters add to that knowledge.
 func (l *livenessChecker) known() liveness.Known {
-	shape := fmt.Sprint(l.plan.workload.Name, " ", l.plan.settings.Nodes)
+	shape := fmt.Sprint(l.plan.Workload.Name, " ", l.plan.Settings.Nodes)
 	if l.past.served == nil {
 		l.past.served = map[string]liveness.Known{}
 	}
@@ -134,12 +134,12 @@ func (l *livenessChecker) record(check history.LivenessCheck) {
 func (l *livenessChecker) ready(ctx context.Context, node int) error {
 	config := l.nodes.node(node).Config()
 	config.HasRun = true
-	return l.plan.server.Ready(ctx, config)
+	return l.plan.Server.Ready(ctx, config)
 }
 
 // invariants returns a step for the request of each invariant. The audit judges the responses.
 func (l *livenessChecker) invariants() []load.Step {
-	auditor, ok := l.plan.server.(Auditor)
+	auditor, ok := l.plan.Server.(Auditor)
 	if !ok {
 		return nil
 	}
@@ -174,7 +174,7 @@ func (l *livenessChecker) watch(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var asking sync.WaitGroup
 	asking.Go(func() {
-		for wait.Sleep(ctx, l.plan.settings.recoveryLimit()/4) {
+		for wait.Sleep(ctx, l.plan.Settings.recoveryLimit()/4) {
 			if l.duty.hasActiveFault() { // a slow node excuses the others once it leads
 				l.nodes.askLeader(ctx)
 			}
@@ -201,7 +201,7 @@ func (l *livenessChecker) postponeChecks(ctx context.Context) (resume func()) {
 	if l.monitor == nil {
 		return func() {}
 	}
-	limited, cancel := context.WithTimeout(ctx, l.plan.settings.recoveryLimit())
+	limited, cancel := context.WithTimeout(ctx, l.plan.Settings.recoveryLimit())
 	defer cancel()
 	resumeChecks := l.monitor.Postpone(limited)
 	l.awaitIdle(ctx)
@@ -221,7 +221,7 @@ func (l *livenessChecker) awaitIdle(ctx context.Context) {
 }
 
 // shortWait returns a fifth of the recovery limit. A chain waits as long before its first check.
-func (l *livenessChecker) shortWait() time.Duration { return l.plan.settings.recoveryLimit() / 5 }
+func (l *livenessChecker) shortWait() time.Duration { return l.plan.Settings.recoveryLimit() / 5 }
 
 // awaitChange replaces await in the control for losses. It reports whether the service has acknowledged a change within the given time.
 func (l *livenessChecker) awaitChange(ctx context.Context, patience time.Duration) bool {
@@ -229,7 +229,7 @@ func (l *livenessChecker) awaitChange(ctx context.Context, patience time.Duratio
 		return true
 	}
 	defer l.load.recordOperations()
-	return l.monitor.AwaitChange(ctx, patience, l.plan.workload.Family == history.Applications)
+	return l.monitor.AwaitChange(ctx, patience, l.plan.Workload.Family == history.Applications)
 }
 
 // hasTimedOut reports whether a check has waited in vain for a whole limit, after some time of the cycle.
@@ -249,7 +249,7 @@ func hasBrokenUser(checks []history.LivenessCheck) bool {
 func (l *livenessChecker) endsInOutage() (ends bool) {
 	l.rec.withHistory(func(h *history.History) {
 		last := h.Liveness[max(0, len(h.Liveness)-1):]
-		ends = l.plan.hasBursts() && l.plan.settings.MaxRecovery > 0 && hasTimedOut(last, 0, l.plan.settings.MaxRecovery)
+		ends = l.plan.hasBursts() && l.plan.Settings.MaxRecovery > 0 && hasTimedOut(last, 0, l.plan.Settings.MaxRecovery)
 	})
 	return ends
 }

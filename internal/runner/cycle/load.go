@@ -33,13 +33,13 @@ type loadDriver struct {
 func newLoadDriver(p *plan, rec *recorder, nodes *nodeSet, past *pastCycles) *loadDriver {
 	return &loadDriver{
 		plan: p, rec: rec, nodes: nodes, past: past, stopBackground: func() {},
-		routing: clients.Routing{Nodes: p.settings.Nodes, IsStated: p.traits.Routed},
+		routing: clients.Routing{Nodes: p.Settings.Nodes, IsStated: p.System.Traits().Routed},
 	}
 }
 
 // connect prepares the clients of a cluster.Connector, so that no request of the workload waits for that.
 func (d *loadDriver) connect(ctx context.Context, nodes []cluster.NodeConfig, cleanup *cleanupStack) error {
-	connector, ok := d.plan.server.(cluster.Connector)
+	connector, ok := d.plan.Server.(cluster.Connector)
 	if !ok {
 		return nil
 	}
@@ -69,21 +69,21 @@ type observeFunc func(ctx context.Context, node int, namespace string) history.O
 
 // createWorkload creates the workload of the cycle. That decides which namespaces are read.
 func (d *loadDriver) createWorkload(configs []cluster.NodeConfig, observe observeFunc) error {
-	env := Env(d.plan.settings, d.plan.server, d.plan.traits, configs, d.plan.number)
+	env := Env(d.plan.Settings, d.plan.Server, d.plan.System.Traits(), configs, d.plan.number)
 	env.Operations = d.plan.operations()
 	env.Namespace = d.rec.history.Namespace
 	env.Rand = d.plan.stream(forValues)
 	env.Observe = observe
 	env.Serving = d.rec.history.Serving()
-	env.Timeout = max(d.plan.settings.MaxRecovery, 2*d.plan.requestTimeout, d.plan.readTimeout)
+	env.Timeout = max(d.plan.Settings.MaxRecovery, 2*d.plan.System.Defaults.RequestTimeout, d.plan.System.ReadTimeout)
 	env.KeepValue = d.rec.values.Keep
 	env.MayHaveLostData = d.mayHaveLostData
 	env.Lost = func() []int {
 		return slices.DeleteFunc(d.rec.history.Serving(), func(node int) bool { return slices.Contains(d.nodes.readable(), node) })
 	}
-	workload, err := d.plan.workload.New(env)
+	workload, err := d.plan.Workload.New(env)
 	if err != nil {
-		return fmt.Errorf("workload %s: %w", d.plan.workload.Name, err)
+		return fmt.Errorf("workload %s: %w", d.plan.Workload.Name, err)
 	}
 	d.workload = workload
 	d.rec.history.OtherNamespaces = workload.Namespaces
@@ -96,7 +96,7 @@ func (d *loadDriver) createWorkload(configs []cluster.NodeConfig, observe observ
 // mayHaveLostData reports whether a fault so far may have lost data without breaking a guarantee. In doubt, it reports true: only the
 // checkers know whether enough copies were left.
 func (d *loadDriver) mayHaveLostData() (mayHave bool) {
-	guarantees := d.plan.settings.Guarantees
+	guarantees := d.plan.Settings.Guarantees
 	d.rec.withHistory(func(h *history.History) {
 		hasVolatileExit := !guarantees.Durable && len(h.Exits) > 0
 		mayHave = hasVolatileExit || slices.ContainsFunc(h.FaultWindows, func(w history.FaultWindow) bool {
@@ -113,16 +113,16 @@ func (d *loadDriver) createClients(ctx context.Context) {
 	p := d.plan
 	config := clients.Config{
 		Workload:       d.workload,
-		Spread:         p.workload.Spread,
+		Spread:         p.Workload.Spread,
 		Operations:     p.operations(),
-		Clients:        p.settings.clients(),
-		Rate:           p.settings.Rate,
+		Clients:        p.Settings.clients(),
+		Rate:           p.Settings.Rate,
 		Nodes:          d.nodes.configs(),
 		Elapsed:        d.rec.elapsed,
-		ManualFailover: p.settings.Guarantees.ManualFailover,
+		ManualFailover: p.Settings.Guarantees.ManualFailover,
 		Serving:        d.rec.history.Serving(),
 		Writers:        d.rec.history.Writers,
-		ProbeRate:      p.settings.ProbeRate / float64(p.slowdown()),
+		ProbeRate:      p.Settings.ProbeRate / float64(p.slowdown()),
 		Routing:        &d.routing,
 	}
 	if !p.hasOperations() {
@@ -154,13 +154,13 @@ func (d *loadDriver) startBackground(ctx context.Context) {
 
 // nextPart returns the operations of the next round. With needsPrimary, all clients begin at the primary.
 func (d *loadDriver) nextPart(needsPrimary bool) *clients.Part {
-	parts := len(d.plan.schedule.Rounds)
+	parts := len(d.plan.Schedule.Rounds)
 	if d.plan.hasBursts() { // unused operations go back to the clients
 		parts = 1
 	}
 	part := d.clients.Next(parts)
 	if len(d.rec.history.Writers) > 0 {
-		d.clients.Reset(d.nodes.firstWriter(), needsPrimary || d.plan.settings.ProbeRate == 0) // campaigns of releases replay as they ran
+		d.clients.Reset(d.nodes.firstWriter(), needsPrimary || d.plan.Settings.ProbeRate == 0) // campaigns of releases replay as they ran
 	}
 	return part
 }
@@ -191,7 +191,7 @@ func (d *loadDriver) recordOperations() { d.rec.history.Operations = d.clients.O
 // recordRound records the operations so far. A timed schedule knows their planned number only now.
 func (d *loadDriver) recordRound() {
 	d.recordOperations()
-	if d.plan.schedule.IsTimed() {
+	if d.plan.Schedule.IsTimed() {
 		d.rec.history.Expectations.Writes = d.rec.history.Planned()
 	}
 }

@@ -101,7 +101,7 @@ func (s *logScanner) classifyLines(node int, n lab.Node) error {
 		return err
 	}
 	defer file.Close()
-	scanner := system.NewLogScanner(s.plan.logPatterns)
+	scanner := system.NewLogScanner(s.plan.System.Log)
 	found := map[history.CrashLine]int{}
 	saysDiskFull := false
 	for lines := bufio.NewReader(file); ; {
@@ -110,7 +110,7 @@ func (s *logScanner) classifyLines(node int, n lab.Node) error {
 			return nil
 		}
 		s.scanned[node] += int64(len(line))
-		if s.plan.isGenerated && line != "" {
+		if s.plan.Policy.CollectsBehaviours && line != "" {
 			s.rec.reached.AddLine(line)
 		}
 		s.saysCrossDevice = s.saysCrossDevice || saysCrossDevice(line)
@@ -133,8 +133,8 @@ func (s *logScanner) classifyLines(node int, n lab.Node) error {
 		}
 		if kind.IsDiskFull && !saysDiskFull {
 			saysDiskFull = true
-			if isDiskFull(s.plan.workDir) || isDiskFull(n.Config().Dir) {
-				s.rec.hostFailed("the disk under %s is full", s.plan.workDir)
+			if isDiskFull(s.plan.WorkDir) || isDiskFull(n.Config().Dir) {
+				s.rec.hostFailed("the disk under %s is full", s.plan.WorkDir)
 			} else if isRemoteDiskFull(n) {
 				s.rec.hostFailed("the disk of the host of %s is full", s.nodes.label(node))
 			}
@@ -174,7 +174,7 @@ func (s *logScanner) explainExits(node int, n lab.Node, since int64) {
 		e.Message, e.Frame = crash.Message, crash.Frame
 		e.FormerMessage = crash.Former
 		e.FormerFrame = crash.FormerFrame
-		if s.plan.place.SharesHost {
+		if s.plan.Place.SharesHost {
 			firstStart := s.excerpt(n, 0, min(begin, maxExcerpt))
 			checkTakenPort(s.nodes.label(node), firstStart, output, s.rec)
 		}
@@ -199,6 +199,6 @@ func (s *logScanner) excerpt(n lab.Node, begin, end int64) []string {
 	}
 	defer log.Close()
 	text, _ := io.ReadAll(io.LimitReader(log, end-begin))
-	redacted := s.plan.redactor.Text(string(text)) // a secret that is cut would not be found later
+	redacted := s.plan.Redactor.Text(string(text)) // a secret that is cut would not be found later
 	return strings.Split(strings.TrimSuffix(redacted, "\n"), "\n")
 }

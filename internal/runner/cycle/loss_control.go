@@ -33,7 +33,7 @@ func (r lossControl) run(ctx context.Context) metrics.SeededLoss {
 	}
 	var holders, others []int
 	for node := range r.Settings.Nodes {
-		switch role := r.Roles.Of(node); {
+		switch role := r.System.Roles.Of(node); {
 		case role.External:
 		case role.HoldsData:
 			holders = append(holders, node)
@@ -90,7 +90,7 @@ func (r lossControl) explainSurvival(ctx context.Context, first lossTrial, holde
 			return together.SeededLoss
 		}
 	}
-	hasExternal := slices.ContainsFunc(r.Roles, func(role history.Role) bool { return role.External })
+	hasExternal := slices.ContainsFunc(r.System.Roles, func(role history.Role) bool { return role.External })
 	switch {
 	case first.sparedData != "":
 		return impossible(first, first.sparedData)
@@ -141,7 +141,6 @@ func (r lossControl) runAlone(ctx context.Context, e Experiment) (Result, reach)
 	e.SkipsDrivers = r.Workload.Family != history.Drivers
 	control := *r.Runner
 	control.Reuse = 0
-	control.Generated = false
 	control.Replayed = nil
 	control.DataDir = nil
 	control.LogDir = func(int) string { return WorkDir(r.WorkDir, lossControlCycle, 0) + "-logs" }

@@ -47,8 +47,8 @@ func (r *lossRecovery) stages(lost []int, restart stage) []stage {
 // others returns the nodes that the control may restart although they have lost nothing.
 func (r *lossRecovery) others() (nodes []int) {
 	e := r.plan.experiment
-	for node := range r.plan.settings.Nodes {
-		if !e.reconnectsSlowly && !r.plan.roles.Of(node).External && !slices.Contains(slices.Concat(e.Kills...), node) {
+	for node := range r.plan.Settings.Nodes {
+		if !e.reconnectsSlowly && !r.plan.System.Roles.Of(node).External && !slices.Contains(slices.Concat(e.Kills...), node) {
 			nodes = append(nodes, node)
 		}
 	}
@@ -59,7 +59,7 @@ func (r *lossRecovery) others() (nodes []int) {
 // would have been quicker than waiting.
 func (r *lossRecovery) reconnectTime() time.Duration {
 	start := r.rec.history.Stages[0]
-	return min(max(minReconnect, start.Ended-start.Began), r.plan.settings.recoveryLimit())
+	return min(max(minReconnect, start.Ended-start.Began), r.plan.Settings.recoveryLimit())
 }
 
 func (r *lossRecovery) awaitReconnect(ctx context.Context) error {
@@ -68,7 +68,7 @@ func (r *lossRecovery) awaitReconnect(ctx context.Context) error {
 }
 
 func (r *lossRecovery) awaitChange(ctx context.Context) error {
-	r.killer.staysDown = !r.liveness.awaitChange(ctx, r.plan.settings.recoveryLimit())
+	r.killer.staysDown = !r.liveness.awaitChange(ctx, r.plan.Settings.recoveryLimit())
 	return nil
 }
 

@@ -80,7 +80,7 @@ func TestControlRestartsAFrontEndThatTheLossHasBroken(t *testing.T) {
 		s := &cachingShop{auditedShop: shop, afterLoss: afterLoss, afterKill: afterKill}
 		f.Server = s
 		f.lab.OnStart = s.onStart
-		f.Roles = history.Roles{{Name: "web", Count: 1, Serves: true}, {Name: "db", Count: 2, HoldsData: true}}
+		f.System.Roles = history.Roles{{Name: "web", Count: 1, Serves: true}, {Name: "db", Count: 2, HoldsData: true}}
 		f.Settings.MaxRecovery = generousLimit
 		return s
 	}

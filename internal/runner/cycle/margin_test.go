@@ -8,6 +8,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/runner/cycle"
+	"chaosctl/internal/runner/search"
 	"chaosctl/metrics"
 	"chaosctl/runner/event"
 	"chaosctl/test/fakelab"
@@ -28,7 +29,7 @@ func TestASearchSitsOutALimitOnce(t *testing.T) {
 		},
 	} {
 		simulate(t, "pause then at once kill(node=2,down=20ms) with(burst=4,allowance=1m)", func(t *testing.T, f *fixture) {
-			f.Generated = true
+			f.Policy = search.Policy()
 			breakService(f)
 			o := f.run()
 			o.want(metrics.Fail, checker)
@@ -43,7 +44,7 @@ func TestASearchSitsOutALimitOnce(t *testing.T) {
 func TestACutOffCycleOfACorrectServiceDoesNotFail(t *testing.T) {
 	for at := time.Millisecond; at < 8*time.Second; at += at/4 + 10*time.Millisecond {
 		simulate(t, "partition then at once kill(node=2,down=200ms) then at once kill with(burst=4)", func(t *testing.T, f *fixture) {
-			f.Generated = true
+			f.Policy = search.Policy()
 			f.lab.OnStart = func(ctx context.Context, _ *fakelab.Node) error { return sleep(ctx, 500*time.Millisecond) }
 			ctx, cancel := context.WithCancel(t.Context())
 			defer time.AfterFunc(at, cancel).Stop()

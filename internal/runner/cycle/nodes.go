@@ -62,8 +62,8 @@ func (s *nodeSet) exists() bool { return s.cluster != nil }
 // create makes the nodes and their harness, and starts nothing. The cleanup must last as long as the cluster.
 func (s *nodeSet) create(configs []cluster.NodeConfig, cleanup *cleanupStack) error {
 	harness, err := injection.Build(injection.Blueprint{
-		Lab: s.plan.lab, Server: s.plan.server, Configs: configs, LogDir: s.plan.dir(),
-		Program: s.plan.program, NextProgram: s.plan.nextProgram, Control: s.plan.control, PrefersModel: s.plan.disk == history.ModelDisk,
+		Lab: s.plan.Lab, Server: s.plan.Server, Configs: configs, LogDir: s.plan.dir(),
+		Program: s.plan.Program, NextProgram: s.plan.NextProgram, Control: s.plan.Control, PrefersModel: s.plan.Disk == history.ModelDisk,
 	})
 	if err != nil {
 		return err
@@ -149,7 +149,7 @@ func (s *nodeSet) readable() []int {
 			gone = append(gone, node)
 		}
 	}
-	return slices.DeleteFunc(s.plan.roles.Serving(s.plan.settings.Nodes), func(node int) bool { return slices.Contains(gone, node) })
+	return slices.DeleteFunc(s.plan.System.Roles.Serving(s.plan.Settings.Nodes), func(node int) bool { return slices.Contains(gone, node) })
 }
 
 func (s *nodeSet) down() []int {
@@ -185,7 +185,7 @@ func (s *nodeSet) writer(ctx context.Context) int {
 // leader returns the leader. It returns the fallback instead if every node accepts writes, or if no known leader serves clients.
 func (s *nodeSet) leader(ctx context.Context, fallback int) int {
 	leader := s.askLeader(ctx)
-	if leader != cluster.AnyNode && s.plan.roles.Of(leader).Serves {
+	if leader != cluster.AnyNode && s.plan.System.Roles.Of(leader).Serves {
 		return leader
 	}
 	return fallback
@@ -193,8 +193,8 @@ func (s *nodeSet) leader(ctx context.Context, fallback int) int {
 
 // askLeader asks the system for its leader, and records changes.
 func (s *nodeSet) askLeader(ctx context.Context) int {
-	leader, err := s.plan.server.Leader(ctx, s.configs())
-	if err != nil || leader < 0 || leader >= s.plan.settings.Nodes {
+	leader, err := s.plan.Server.Leader(ctx, s.configs())
+	if err != nil || leader < 0 || leader >= s.plan.Settings.Nodes {
 		leader = cluster.AnyNode
 	}
 	if !errors.Is(ctx.Err(), context.Canceled) { // else the system had no time to name one
@@ -216,7 +216,7 @@ func (s *nodeSet) killed() []int {
 			}
 		}
 	}
-	for node := range s.plan.roles.Size() {
+	for node := range s.plan.System.Roles.Size() {
 		if s.awaitsRestart(node) && !slices.Contains(nodes, node) {
 			nodes = append(nodes, node)
 		}
@@ -228,7 +228,7 @@ func (s *nodeSet) killed() []int {
 // awaitsRestart reports whether a node is down and waits for chaosctl to restart it. That applies to a role with "restarts", which may exit
 // while a fault takes another role away.
 func (s *nodeSet) awaitsRestart(node int) bool {
-	if !s.plan.roles.Of(node).Restarts || s.isRunning(node) || s.supervisor(node) != nil {
+	if !s.plan.System.Roles.Of(node).Restarts || s.isRunning(node) || s.supervisor(node) != nil {
 		return false
 	}
 	return slices.ContainsFunc(s.rec.history.FaultWindows, func(w history.FaultWindow) bool {

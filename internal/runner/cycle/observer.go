@@ -56,7 +56,7 @@ func (ob *observer) observeStart(ctx, ready context.Context) {
 // learnFollowers finds out after the warm-up whether followers always refuse to list their rows. Only then is the leader read in their
 // place. A node that refuses only during an election must later show its own rows, or a difference would stay hidden.
 func (ob *observer) learnFollowers(ctx context.Context, warmUpSpace string) {
-	mayRefuse := ob.hasFollowed.Swap(false) || ob.plan.traits.ReadsSingleKeys // then the start had no key to ask for
+	mayRefuse := ob.hasFollowed.Swap(false) || ob.plan.System.Traits().ReadsSingleKeys // then the start had no key to ask for
 	if nodes := ob.nodes.readable(); mayRefuse && len(nodes) > 1 && ob.load.workload.Read != nil {
 		for _, node := range nodes {
 			ob.readNode(ctx, history.DuringLoad, node, warmUpSpace)
@@ -94,7 +94,7 @@ func (ob *observer) readNode(ctx context.Context, stage history.Stage, node int,
 type readFunc func(context.Context, cluster.NodeConfig, string) (load.Reading, error)
 
 func (ob *observer) readNodeWith(ctx context.Context, read readFunc, stage history.Stage, node int, space string) history.Observation {
-	ctx, cancel := context.WithTimeout(ctx, cmp.Or(ob.plan.readTimeout, max(readTimeout, ob.plan.requestTimeout, ob.plan.settings.MaxRecovery)))
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(ob.plan.System.ReadTimeout, max(readTimeout, ob.plan.System.Defaults.RequestTimeout, ob.plan.Settings.MaxRecovery)))
 	defer cancel()
 	o := history.Observation{Node: node, Stage: stage, Began: ob.rec.elapsed(), Rows: []history.Row{}}
 	if space != ob.rec.history.Namespace {
@@ -105,7 +105,7 @@ func (ob *observer) readNodeWith(ctx context.Context, read readFunc, stage histo
 	responders := ob.load.routing.Track(ctx, node, func(ctx context.Context) {
 		reading, err = ob.readWithinLimits(ctx, read, ob.nodes.node(node).Config(), space)
 	})
-	mayReadOthers := ob.plan.traits.Routed && !ob.plan.traits.Sharded // a shard lists only its own keys
+	mayReadOthers := ob.plan.System.Traits().Routed && !ob.plan.System.Traits().Sharded // a shard lists only its own keys
 	isOwnResponse := slices.Equal(responders, []int{node})
 	mayBeRouted := mayReadOthers || len(responders) > 0
 	o.Routed = mayBeRouted && !isOwnResponse
@@ -128,7 +128,7 @@ func (ob *observer) readNodeWith(ctx context.Context, read readFunc, stage histo
 // readLeader reads the leader for a follower. Without a leader, it returns the refusal of the follower.
 func (ob *observer) readLeader(ctx context.Context, read readFunc, space string, refusal error) (load.Reading, error) {
 	ob.hasFollowed.Store(true)
-	candidates := ob.plan.roles.Serving(ob.plan.settings.Nodes)
+	candidates := ob.plan.System.Roles.Serving(ob.plan.Settings.Nodes)
 	if leader := ob.nodes.leader(ctx, cluster.AnyNode); leader != cluster.AnyNode {
 		candidates = []int{leader}
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"chaosctl/cluster/lab"
+	"chaosctl/internal/runner/search"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
@@ -125,7 +126,7 @@ func TestFaultWithoutEffect(t *testing.T) {
 			if o.want(metrics.Inconclusive, "fault_effect"); !strings.Contains(o.window("pause").Reason, reason) {
 				t.Errorf("%s: the reason is %q", text, o.window("pause").Reason)
 			}
-			f.Generated = true
+			f.Policy = search.Policy()
 			f.run().want(metrics.Pass)
 		})
 	}

@@ -2,127 +2,69 @@ package cycle
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"slices"
 	"time"
 
-	"chaosctl/cluster"
-	"chaosctl/cluster/lab"
-	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/input/secret"
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/runner/clients"
-	"chaosctl/internal/runner/schedule"
-	"chaosctl/internal/sys/callhook"
-	"chaosctl/internal/sys/child"
 	"chaosctl/metrics"
 	"chaosctl/metrics/check"
 	"chaosctl/metrics/history"
-	"chaosctl/runner/event"
-	"chaosctl/runner/load"
 )
 
-// plan is the input of one attempt of one cycle. It never changes, so all parts share it. Runner explains the fields.
+// plan is the input of one attempt of one cycle. It never changes, so all parts share it.
 type plan struct {
-	// The test.
-	campaign        string
+	Inputs
 	number, attempt int
-	settings        Settings
-	schedule        schedule.Schedule
-	experiment      *Experiment // nil for a cycle of a campaign
-	isGenerated     bool
-	isSearch        bool // generated and not Runner.Patient: to save time, it may skip faults and end early
-	logsRequests    bool
-	observes        profile.Subject
-	mostClients     int
-	fitsLimits      bool
-	baselines       json.RawMessage
-	deadline        time.Time
-	loadLimit       time.Duration
-	control         callhook.Control
-	disk            string
-	workload        load.Kind
-	checkers        []check.Checker
-
-	// The system.
-	server                      cluster.Server
-	program, nextProgram        string
-	logPatterns                 system.LogPatterns
-	roles                       history.Roles
-	traits                      history.Traits
-	otherWorkloads              []string
-	unstated                    []string
-	checkout                    string
-	requestTimeout, readTimeout time.Duration
-
-	// The shard.
-	place           lab.Kind
-	lab             lab.Lab
-	workDir         string
-	redactor        *secret.Redactor
-	keepsSecretData bool
-	healSignal      *child.HealSignal
-	emit            func(event.Event)
-	watchStalls     func(elapsed func() time.Duration) (stop func() []history.Stall)
-
-	// Other cycles and runs.
-	reuse      int
-	continues  func(cycle int) bool
-	precededBy []history.Attempt // on the same cluster
-	later      []schedule.Schedule
-	replayed   []history.Attempt
-	drawn      map[string]map[string]string
+	precededBy      []history.Attempt // on the same cluster
 }
 
-func (p *plan) newHistory() history.History {
-	coverage := p.schedule.Coverage()
-	// A search counts which faults had an effect. Crash points follow flushes, and not requests.
-	if p.isGenerated || p.schedule.CrashPoints > 0 {
+// NewHistory returns the history of a cycle in which nothing has happened yet.
+func (in *Inputs) NewHistory(number int) history.History {
+	coverage := in.Schedule.Coverage()
+	if in.Policy.AllowsMissedFaults || in.Schedule.CrashPoints > 0 { // crash points follow flushes, and not requests
 		coverage = fault.Coverage{}
 	}
 	h := history.History{
-		Expectations: p.settings.expectations(coverage),
-		Namespace:    namespace(p.number),
-		Roles:        p.roles,
-		PrecededBy:   p.precededBy,
-
-		OtherWorkloads: p.otherWorkloads,
+		Expectations:   in.Settings.expectations(coverage),
+		Namespace:      namespace(number),
+		Roles:          in.System.Roles,
+		OtherWorkloads: in.System.OtherWorkloads,
 	}
-	if !p.hasOperations() {
+	if !in.hasOperations() {
 		h.Expectations.Writes = 0
 	}
-	h.Expectations.SetTraits(p.traits)
-	h.Expectations.Control = p.schedule.IsControl() || p.experiment != nil
+	h.Expectations.SetTraits(in.System.Traits())
+	h.Expectations.Control = in.Schedule.IsControl() || in.Policy.IsControl
 	h.ChecksDeadNodes = true
-	h.Expectations.Generated = p.isGenerated
-	h.RepeatsLoad = h.Expectations.HasProbes() && p.settings.Guarantees.Bounded
+	h.Expectations.Generated = in.Policy.AllowsMissedFaults
+	h.RepeatsLoad = h.Expectations.HasProbes() && in.Settings.Guarantees.Bounded
 	h.LeakNeedsOutage = h.RepeatsLoad
-	h.Checkout = p.checkout
-	h.Unstated = slices.DeleteFunc(slices.Clone(p.unstated), func(key string) bool { // a flag may state it
-		g := p.settings.Guarantees
-		return map[string]bool{"stale_reads": g.StaleReads, "restart_after_disk_error": g.RestartAfterDiskError, "needs_peers": p.settings.NeedsPeers}[key]
+	h.Checkout = in.Checkout
+	h.Unstated = slices.DeleteFunc(slices.Clone(in.System.Unstated), func(key string) bool { // a flag may state it
+		g := in.Settings.Guarantees
+		return map[string]bool{"stale_reads": g.StaleReads, "restart_after_disk_error": g.RestartAfterDiskError, "needs_peers": in.Settings.NeedsPeers}[key]
 	})
-	if p.workload.Family != history.Rows {
-		h.Expectations.Family = p.workload.Family
+	if in.Workload.Family != history.Rows {
+		h.Expectations.Family = in.Workload.Family
 	}
-	if p.workload.Family == history.Transactions {
-		h.Expectations.Isolation = cmp.Or(p.settings.Isolation, history.Serializable)
+	if in.Workload.Family == history.Transactions {
+		h.Expectations.Isolation = cmp.Or(in.Settings.Isolation, history.Serializable)
 	}
-	h.Checkers = check.Names(p.checkers, h.Expectations.WorkloadFamily())
+	h.Checkers = check.Names(in.Checkers, h.Expectations.WorkloadFamily())
 	return h
 }
 
 func namespace(cycle int) string { return fmt.Sprintf("chaos-c%d", cycle) }
 
 // dir holds the data and logs of the cycle's nodes.
-func (p *plan) dir() string { return WorkDir(p.workDir, p.number, p.reuse) }
+func (p *plan) dir() string { return WorkDir(p.WorkDir, p.number, p.Reuse) }
 
 // stream returns the cycle's random stream for one purpose.
 func (p *plan) stream(use purpose) *rand.Rand {
-	return p.settings.Seed.stream(p.schedule.String(), p.number, p.attempt, use)
+	return p.Settings.Seed.stream(p.Schedule.String(), p.number, p.attempt, use)
 }
 
 const (
@@ -132,11 +74,11 @@ const (
 )
 
 // hasOperations is false if drivers send all requests.
-func (p *plan) hasOperations() bool { return p.workload.Family != history.Drivers }
+func (t *Try) hasOperations() bool { return t.Workload.Family != history.Drivers }
 
 // hasBursts reports whether the cycle is a chain. Neither drivers nor clients with a fixed rate can send bursts.
 func (p *plan) hasBursts() bool {
-	return p.schedule.Burst > 0 && p.settings.Rate == 0 && p.hasOperations()
+	return p.Schedule.Burst > 0 && p.Settings.Rate == 0 && p.hasOperations()
 }
 
 // chainSlowdown divides the rates of probes and invariants in a chain, whose waits must cost little.
@@ -150,12 +92,12 @@ func (p *plan) slowdown() int {
 	return 1
 }
 
-// isOverdue reports whether the time of the search is over.
-func (p *plan) isOverdue() bool { return !p.deadline.IsZero() && time.Now().After(p.deadline) }
+// isOverdue reports whether the deadline has passed.
+func (p *plan) isOverdue() bool { return !p.Deadline.IsZero() && time.Now().After(p.Deadline) }
 
 // hasOverrun reports whether a chain has had its time. A repeat has no deadline, because it must reach the same round.
 func (p *plan) hasOverrun(began time.Time) bool {
-	return p.loadLimit > 0 && !p.deadline.IsZero() && time.Since(began) > p.loadLimit
+	return p.LoadLimit > 0 && !p.Deadline.IsZero() && time.Since(began) > p.LoadLimit
 }
 
 // operations returns the number of planned operations. In a timed schedule, that is a limit.
@@ -163,35 +105,35 @@ func (p *plan) operations() int {
 	if !p.hasOperations() {
 		return 0
 	}
-	s := p.schedule
+	s := p.Schedule
 	if p.hasBursts() {
-		total := s.Burst + p.settings.clients() // for clients.Bursts.Prime
+		total := s.Burst + p.Settings.clients() // for clients.Bursts.Prime
 		for i := range s.Rounds {
-			total += clients.BurstOperations(s.Burst, p.settings.clients(), s.Length(i)) + clients.SteadyOperations(p.steadyTime(i))
+			total += clients.BurstOperations(s.Burst, p.Settings.clients(), s.Length(i)) + clients.SteadyOperations(p.steadyTime(i))
 		}
 		return min(total, maxPlanned)
 	}
-	statesWrites := s.Writes > 0 && p.settings.Rate == 0
+	statesWrites := s.Writes > 0 && p.Settings.Rate == 0
 	if !s.IsTimed() || statesWrites {
-		return p.settings.Writes
+		return p.Settings.Writes
 	}
 	most := 0
 	for i, round := range s.Rounds {
 		length := s.Length(i) + timedMargin
-		if p.settings.Rate > 0 { // such clients cannot slow down
-			most = max(most, int(p.settings.Rate*(length+p.settings.recoveryLimit()).Seconds()))
+		if p.Settings.Rate > 0 { // such clients cannot slow down
+			most = max(most, int(p.Settings.Rate*(length+p.Settings.recoveryLimit()).Seconds()))
 		} else {
-			most = max(most, int(timedRate*length.Seconds())+len(round.Faults)*clients.BurstPerClient*p.settings.clients())
+			most = max(most, int(timedRate*length.Seconds())+len(round.Faults)*clients.BurstPerClient*p.Settings.clients())
 		}
 	}
-	return min(max(most*len(s.Rounds), p.settings.Writes), maxPlanned)
+	return min(max(most*len(s.Rounds), p.Settings.Writes), maxPlanned)
 }
 
 // steadyTime is how long the clients of a chain must not rest in a round, because its faults wait for requests between nodes.
 func (p *plan) steadyTime(round int) time.Duration {
-	for _, f := range p.schedule.Rounds[round].Faults {
+	for _, f := range p.Schedule.Rounds[round].Faults {
 		if f.Spec.SteadyLoad {
-			return p.schedule.Length(round)
+			return p.Schedule.Length(round)
 		}
 	}
 	return 0
@@ -199,7 +141,7 @@ func (p *plan) steadyTime(round int) time.Duration {
 
 // duration is how long a fault lasts in this attempt.
 func (p *plan) duration(f *scheduledFault) time.Duration {
-	return faultDuration(f.Duration, p.requestTimeout, p.attempt)
+	return faultDuration(f.Duration, p.System.Defaults.RequestTimeout, p.attempt)
 }
 
 func (p *plan) windowID(f *scheduledFault) string { return WindowID(p.number, f.position) }
@@ -207,7 +149,7 @@ func (p *plan) windowID(f *scheduledFault) string { return WindowID(p.number, f.
 // settlingsBefore counts the rounds before that of a fault after which the nodes had to agree.
 func (p *plan) settlingsBefore(f *scheduledFault) (settlings int) {
 	faults := 0
-	for i, round := range p.schedule.Rounds {
+	for i, round := range p.Schedule.Rounds {
 		faults += len(round.Faults)
 		if faults <= f.position && !p.skipsRecoveryAfter(i) {
 			settlings++
@@ -218,8 +160,8 @@ func (p *plan) settlingsBefore(f *scheduledFault) (settlings int) {
 
 // skipsRecoveryAfter reports whether the next round follows the given one at once, without a wait for recovery.
 func (p *plan) skipsRecoveryAfter(round int) bool {
-	rounds := p.schedule.Rounds
-	lacksBursts := p.schedule.Burst > 0 && !p.hasBursts() // only the liveness check can show that the service is back
+	rounds := p.Schedule.Rounds
+	lacksBursts := p.Schedule.Burst > 0 && !p.hasBursts() // only the liveness check can show that the service is back
 	return round+1 < len(rounds) && rounds[round+1].AtOnce && !lacksBursts
 }
 
@@ -230,7 +172,7 @@ func (p *plan) isRetryOnCluster() bool {
 
 // wasRepeated reports whether another attempt followed this one in the run that is replayed.
 func (p *plan) wasRepeated() bool {
-	return slices.Contains(p.replayed, history.Attempt{Cycle: p.number, Attempt: p.attempt + 1})
+	return slices.Contains(p.Replayed, history.Attempt{Cycle: p.number, Attempt: p.attempt + 1})
 }
 
 // hasSuccessor reports whether another cycle may follow on the cluster.
@@ -239,7 +181,7 @@ func (p *plan) hasSuccessor() bool {
 	if len(p.precededBy) > 0 {
 		cycles += p.number - p.precededBy[0].Cycle
 	}
-	return cycles < p.reuse && p.continues(p.number)
+	return cycles < p.Reuse && p.Continues(p.number)
 }
 
 // isSound reports whether a cycle has left its cluster fit for another one. It must have passed, except that some faults of a timed
@@ -248,7 +190,7 @@ func (p *plan) isSound(record metrics.Record) bool {
 	if record.Verdict == metrics.Pass {
 		return true
 	}
-	return p.schedule.IsTimed() && !slices.ContainsFunc(record.Findings, func(f metrics.Finding) bool {
+	return p.Schedule.IsTimed() && !slices.ContainsFunc(record.Findings, func(f metrics.Finding) bool {
 		return f.Gating && f.Verdict != metrics.Pass && f.Checker != metrics.FaultEffectCheck
 	})
 }
@@ -264,13 +206,19 @@ func (p *plan) losesData() bool { return p.experiment != nil && p.experiment.los
 
 // expireLogins tells the clients of a description that their sessions may have ended.
 func (p *plan) expireLogins() {
-	if sessions, hasLogins := p.server.(sessionKeeper); hasLogins {
+	if sessions, hasLogins := p.Server.(sessionKeeper); hasLogins {
 		sessions.ExpireLogins()
 	}
 }
 
+// logsRequests reports whether a proxy stands between different roles even if no fault needs one.
+func (p *plan) logsRequests() bool {
+	namesRequest := func(k metrics.KnownFailure) bool { return k.Request != "" }
+	return p.Policy.LogsRequests || p.Workload.Family == history.Applications || slices.ContainsFunc(p.Known, namesRequest)
+}
+
 // hasUserCheckers reports whether a checker that is not built in judges the cycle.
 func (p *plan) hasUserCheckers() bool {
-	family := p.workload.Family
-	return len(check.Names(p.checkers, family)) > len(check.Names(check.All(), family))
+	family := p.Workload.Family
+	return len(check.Names(p.Checkers, family)) > len(check.Names(check.All(), family))
 }

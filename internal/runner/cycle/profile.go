@@ -32,7 +32,7 @@ type profileRecorder struct {
 func (p *profileRecorder) isActive() bool { return p.observes(profile.StepsAndLinks) }
 
 func (p *profileRecorder) observes(subject profile.Subject) bool {
-	return p.plan.observes == subject && p.nodes.exists() && profiler.Obstacle(p.plan.place) == ""
+	return p.plan.Observes == subject && p.nodes.exists() && profiler.Obstacle(p.plan.Place) == ""
 }
 
 // watchLinks begins to record the connections between nodes. Call it before the nodes start, because they open their connections then.
@@ -41,7 +41,7 @@ func (p *profileRecorder) watchLinks(ctx context.Context) {
 		return
 	}
 	if p.profiler == nil {
-		p.profiler = profiler.New(ctx, p.plan.place, p.nodes.all(), p.nodes.harness.Hooks)
+		p.profiler = profiler.New(ctx, p.plan.Place, p.nodes.all(), p.nodes.harness.Hooks)
 		p.profiler.WatchRequests(ctx, p.nodes.harness.Proxy)
 	}
 	p.profiler.WatchLinks()
@@ -52,7 +52,7 @@ func (p *profileRecorder) watchLinks(ctx context.Context) {
 //
 // A short cycle observes the leader. A cycle with a long load observes a follower, which slows the clients down less.
 func (p *profileRecorder) watchNodes(ctx context.Context) {
-	if p.observes(profile.Functions) && !profiler.SeesOnlyRequests(p.plan.place) {
+	if p.observes(profile.Functions) && !profiler.SeesOnlyRequests(p.plan.Place) {
 		p.functions.begin(ctx)
 	}
 	if p.observes(profile.Operations) { // it watches no steps, which would slow the operations down
@@ -62,8 +62,8 @@ func (p *profileRecorder) watchNodes(ctx context.Context) {
 		return
 	}
 	node := max(0, p.nodes.askLeader(ctx))
-	if p.plan.schedule.Load > 0 {
-		node = (node + 1) % p.plan.settings.Nodes
+	if p.plan.Schedule.Load > 0 {
+		node = (node + 1) % p.plan.Settings.Nodes
 	}
 	p.profiler.WatchSteps(ctx, node)
 }
@@ -84,7 +84,7 @@ func (p *profileRecorder) causedIn(period profiler.Period) []profile.CausedReque
 	return slices.DeleteFunc(p.profiler.Caused(period), func(r profile.CausedRequest) bool { return p.isSecret(r.Name) })
 }
 
-func (p *profileRecorder) isSecret(name string) bool { return p.plan.redactor.Finds(name) }
+func (p *profileRecorder) isSecret(name string) bool { return p.plan.Redactor.Finds(name) }
 
 // limitCatchUp ends the profile soon after a restart, unless stop is called first. Later calls would belong to the load, and not to the
 // node's catching up.
@@ -100,7 +100,7 @@ func (p *profileRecorder) limitCatchUp() (stop func() bool) {
 // finish stops the profile, and gives it to the recorder. It must run however the cycle ends, and before the wait for agreement, which the
 // profile could slow down.
 func (p *profileRecorder) finish() {
-	if p.plan.observes == profile.Nothing || p.rec.profile != nil {
+	if p.plan.Observes == profile.Nothing || p.rec.profile != nil {
 		return
 	}
 	var seen profile.Profile
@@ -110,7 +110,7 @@ func (p *profileRecorder) finish() {
 	functions, gaps := p.functions.finish()
 	seen.Functions = functions
 	seen.Gaps = append(seen.Gaps, gaps...)
-	if obstacle := profiler.Obstacle(p.plan.place); obstacle != "" {
+	if obstacle := profiler.Obstacle(p.plan.Place); obstacle != "" {
 		seen.Gaps = []string{obstacle}
 	}
 	seen.Steps = slices.DeleteFunc(seen.Steps, func(s profile.Step) bool { return p.isSecret(s.File) })
@@ -120,7 +120,7 @@ func (p *profileRecorder) finish() {
 		seen.WritesPerSecond = throughput(h)
 		p.survey.StartMS = timeIn(h, startStage).Milliseconds()
 	})
-	if p.plan.observes == profile.Operations {
+	if p.plan.Observes == profile.Operations {
 		seen.Survey = &p.survey
 		seen.Requests = slices.DeleteFunc(seen.Requests, p.survey.Excludes)
 	}
@@ -161,7 +161,7 @@ func throughput(h *history.History) int {
 // mayHaveCaused reports whether the profile may explain the failure of a cycle. It slows down calls, so a missed limit of time counts
 // only if the service has had all of that time unobserved.
 func (p *profileRecorder) mayHaveCaused(r metrics.Record) bool {
-	if p.observedUntil > 0 && hasTimedOut(p.rec.history.Liveness, p.observedUntil, p.plan.settings.recoveryLimit()) {
+	if p.observedUntil > 0 && hasTimedOut(p.rec.history.Liveness, p.observedUntil, p.plan.Settings.recoveryLimit()) {
 		return false
 	}
 	startedLate := slices.ContainsFunc(p.rec.history.Restarts, func(r history.Restart) bool { return r.TimedOut })

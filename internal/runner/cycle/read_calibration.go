@@ -20,11 +20,11 @@ type readCalibration struct {
 
 // describedReader returns nil unless the workload has rows, and a description has a single read for them.
 func describedReader(p *plan) cluster.RowReader {
-	facts := cluster.FactsOf(p.server)
-	if !facts.IsDescribed || facts.LacksRead || cmp.Or(p.workload.Family, history.Rows) != history.Rows {
+	facts := cluster.FactsOf(p.Server)
+	if !facts.IsDescribed || facts.LacksRead || cmp.Or(p.Workload.Family, history.Rows) != history.Rows {
 		return nil
 	}
-	reader, _ := p.server.(cluster.RowReader)
+	reader, _ := p.Server.(cluster.RowReader)
 	return reader
 }
 
@@ -70,7 +70,7 @@ func readMissing(ctx context.Context, reader cluster.RowReader, n cluster.NodeCo
 // calibrateForCrashes refuses crash points if a node that lacks a key cannot be read. Each point lacks the keys that were written later.
 func calibrateForCrashes(ctx context.Context, c *cycle) error {
 	c.finalList.calibrate(ctx, c.warmUpNamespace(), c.warmer.firstID)
-	if miss := c.rec.history.UnrecognizedMiss; miss != nil && c.plan.traits.ReadsSingleKeys {
+	if miss := c.rec.history.UnrecognizedMiss; miss != nil && c.plan.System.Traits().ReadsSingleKeys {
 		return fmt.Errorf("read does not recognize a missing key: describe that response under read.not_found (%s)", miss.Detail)
 	}
 	return nil

@@ -39,11 +39,11 @@ type unsentAuditor interface {
 
 // readWhileDead is the first test.
 func (r *readControl) readWhileDead(ctx context.Context) error {
-	if auditor, isAudited := r.plan.server.(unsentAuditor); isAudited {
+	if auditor, isAudited := r.plan.Server.(unsentAuditor); isAudited {
 		r.dependent = slices.DeleteFunc(auditor.Invariants(), func(v history.Invariant) bool { return r.evaluate(ctx, auditor, v).Holds })
 	}
 	switch workload := r.load.workload; {
-	case r.plan.workload.Family == history.Applications:
+	case r.plan.Workload.Family == history.Applications:
 	case workload.Read != nil:
 		readings := r.observer.read(ctx, history.DuringLoad, r.nodes.readable())
 		*r.isReal = !slices.ContainsFunc(readings, func(o history.Observation) bool { return len(o.Rows) > 0 })
@@ -58,8 +58,8 @@ func (r *readControl) readWhileDead(ctx context.Context) error {
 
 // readAfterReturn is the second and the third test.
 func (r *readControl) readAfterReturn(ctx context.Context) error {
-	auditor, _ := r.plan.server.(unsentAuditor) // only it has dependent invariants
-	deadline := r.rec.elapsed() + r.plan.settings.recoveryLimit()
+	auditor, _ := r.plan.Server.(unsentAuditor) // only it has dependent invariants
+	deadline := r.rec.elapsed() + r.plan.Settings.recoveryLimit()
 	for _, v := range r.dependent {
 		holds := false
 		poll(ctx, func(int) bool {
@@ -76,7 +76,7 @@ func (r *readControl) readAfterReturn(ctx context.Context) error {
 func (r *readControl) evaluate(ctx context.Context, auditor Auditor, v history.Invariant) history.Evaluation {
 	nodes := r.nodes.readable()
 	if v.At != "" {
-		nodes = r.plan.roles.Members(v.At)
+		nodes = r.plan.System.Roles.Members(v.At)
 	}
 	return auditor.Evaluate(ctx, r.nodes.node(nodes[0]).Config(), v.Name)
 }

@@ -18,7 +18,6 @@ import (
 	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/runner/cycle/behaviour"
 	"chaosctl/internal/runner/cycle/values"
-	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/sys/exchange"
 	"chaosctl/metrics"
 	"chaosctl/metrics/check"
@@ -48,13 +47,15 @@ type recorder struct {
 }
 
 func newRecorder(p *plan, known *behaviour.Known) *recorder {
+	h := p.NewHistory(p.number)
+	h.PrecededBy = p.precededBy
 	return &recorder{
 		plan:      p,
 		started:   time.Now(),
 		values:    values.NewStore(p.hasUserCheckers()),
 		reached:   behaviour.NewCollector(known),
 		interrupt: func(error) {},
-		history:   p.newHistory(),
+		history:   h,
 	}
 }
 
@@ -154,9 +155,9 @@ func (r *recorder) decide(name, format string, args ...any) {
 // emit sends an event with the time and the identity of the cycle.
 func (r *recorder) emit(e event.Event) {
 	e.Time = time.Now()
-	e.Fault = r.plan.schedule.Name
+	e.Fault = r.plan.Schedule.Name
 	e.Cycle = r.plan.number
-	r.plan.emit(e)
+	r.plan.Emit(e)
 }
 
 func (r *recorder) emitFault(t event.Type, w history.FaultWindow) {
@@ -165,10 +166,10 @@ func (r *recorder) emitFault(t event.Type, w history.FaultWindow) {
 
 // watchStalls records the stalls of the host until stop is called.
 func (r *recorder) watchStalls() (stop func()) {
-	if r.plan.watchStalls == nil {
+	if r.plan.WatchStalls == nil {
 		return func() {}
 	}
-	collect := r.plan.watchStalls(r.elapsed)
+	collect := r.plan.WatchStalls(r.elapsed)
 	return func() { r.history.Stalls = collect() }
 }
 
@@ -186,7 +187,7 @@ func (r *recorder) stageFailed(ctx context.Context, stage string, err error) {
 	switch {
 	case errors.As(err, &stop):
 		if stop.Code != event.HarnessFailed {
-			stop.Message = WithAdvice(stop.Message, r.plan.server)
+			stop.Message = WithAdvice(stop.Message, r.plan.Server)
 		}
 		r.stopReason = stop
 	case ctx.Err() == nil:
@@ -221,7 +222,7 @@ func (r *recorder) interruptible(ctx context.Context) (_ context.Context, releas
 
 // stopAtUnreadable ends the campaign at once, before the failed request can count against the service.
 func (r *recorder) stopAtUnreadable(err error) {
-	r.interrupt(unreadableStop{&event.StopReason{Code: event.HarnessFailed, Message: r.plan.redactor.Text(err.Error())}})
+	r.interrupt(unreadableStop{&event.StopReason{Code: event.HarnessFailed, Message: r.plan.Redactor.Text(err.Error())}})
 }
 
 // unreadableStop is an interruption that also counts as an error of the harness in the history.
@@ -294,10 +295,10 @@ func (r *recorder) countProblems() int { return len(r.history.Errors) + len(r.hi
 // judge runs the checkers on the redacted history, so that they judge and quote what is stored.
 func (r *recorder) judge() judgement {
 	if r.stopReason == nil { // otherwise its message has the advice
-		r.history.Advice = AdviceOf(r.plan.server)
+		r.history.Advice = AdviceOf(r.plan.Server)
 	}
-	r.history.Values = r.values.All(&r.history, r.plan.redactor)
-	verdict, findings := check.EvaluateWith(r.plan.checkers, secret.Fields(r.plan.redactor, &r.history))
+	r.history.Values = r.values.All(&r.history, r.plan.Redactor)
+	verdict, findings := check.EvaluateWith(r.plan.Checkers, secret.Fields(r.plan.Redactor, &r.history))
 	r.harnessFailed(brokenChecker(findings))
 	return judgement{verdict, findings, r.countProblems()}
 }
@@ -307,7 +308,7 @@ func (r *recorder) result() Result { return r.resultOf(r.judge()) }
 
 func (r *recorder) resultOf(j judgement) Result {
 	info := r.info()
-	h := secret.Fields(r.plan.redactor, &r.history)
+	h := secret.Fields(r.plan.Redactor, &r.history)
 	var encoded bytes.Buffer
 	written := make(chan error)
 	go func() { written <- history.Encode(&encoded, info, h) }()
@@ -335,7 +336,7 @@ func brokenChecker(findings []metrics.Finding) error {
 
 // info returns the part of the record that the history does not contain.
 func (r *recorder) info() history.CycleInfo {
-	info := NewInfo(r.plan.settings, r.plan.campaign, r.plan.schedule, r.plan.number, r.plan.attempt, r.started)
+	info := r.plan.NewInfo(r.plan.number, r.plan.attempt, r.started)
 	info.Duration = r.elapsed() - r.controlTime
 	info.StarvedRepeats = r.starvedRepeats
 	info.Decisions = r.decisions
@@ -344,9 +345,9 @@ func (r *recorder) info() history.CycleInfo {
 }
 
 // NewInfo returns the identity of a cycle for its record.
-func NewInfo(s Settings, campaign string, planned schedule.Schedule, number, attempt int, started time.Time) history.CycleInfo {
+func (in *Inputs) NewInfo(number, attempt int, started time.Time) history.CycleInfo {
 	return history.CycleInfo{
-		Campaign: campaign, Cycle: number, Seed: s.Seed.String(), StartedAt: started, Attempts: attempt,
-		Fault: planned.Name, FaultSpec: planned.String(), QuorumTimeout: s.QuorumTimeout,
+		Campaign: in.Campaign, Cycle: number, Seed: in.Settings.Seed.String(), StartedAt: started, Attempts: attempt,
+		Fault: in.Schedule.Name, FaultSpec: in.Schedule.String(), QuorumTimeout: in.Settings.QuorumTimeout,
 	}
 }

@@ -20,7 +20,7 @@ func TestStatedRoutingMarksEveryRequest(t *testing.T) {
 	t.Parallel()
 	for _, isRouted := range []bool{false, true} {
 		simulate(t, "kill with(workload=mixed)", func(t *testing.T, f *fixture) {
-			f.Traits.Routed = isRouted
+			f.System.Routed = isRouted
 			h := f.run().h
 			if h.Expectations.Routed != isRouted ||
 				slices.ContainsFunc(h.Operations, func(op history.Operation) bool { return op.Routed != isRouted }) ||
@@ -77,7 +77,7 @@ func TestHistoryHasStallsAndUnstatedKeys(t *testing.T) {
 	simulate(t, "none", func(t *testing.T, f *fixture) {
 		stalls := []history.Stall{{From: 1, Until: 9, Delay: 5}}
 		f.WatchStalls = func(func() time.Duration) func() []history.Stall { return func() []history.Stall { return stalls } }
-		f.Unstated, f.Settings.Guarantees.StaleReads = []string{"stale_reads", "routing"}, true
+		f.System.Unstated, f.Settings.Guarantees.StaleReads = []string{"stale_reads", "routing"}, true
 		if h := f.run().h; !slices.Equal(h.Stalls, stalls) || !slices.Equal(h.Unstated, []string{"routing"}) {
 			t.Errorf("got %v and %q", h.Stalls, h.Unstated)
 		}
@@ -117,7 +117,7 @@ func TestListsGetTheLimitsOfTheSystem(t *testing.T) {
 	t.Parallel()
 	for i := range 3 {
 		simulate(t, "none", func(_ *testing.T, f *fixture) {
-			*[]*time.Duration{&f.RequestTimeout, &f.ReadTimeout, &f.Settings.MaxRecovery}[i] = 30 * time.Second
+			*[]*time.Duration{&f.System.Defaults.RequestTimeout, &f.System.ReadTimeout, &f.Settings.MaxRecovery}[i] = 30 * time.Second
 			f.store.OnList = func(ctx context.Context, _ *fakelab.Node, rows []cluster.Row) ([]cluster.Row, error) {
 				return rows, sleep(ctx, 11*time.Second)
 			}

@@ -130,7 +130,7 @@ func TestASlowListIsNoSlowAgreement(t *testing.T) {
 	simulate(t, "pause(node=1)", func(_ *testing.T, f *fixture) {
 		var lags atomic.Bool
 		f.on(event.StageStarted, func(e event.Event) { lags.Store(e.Stage == "settle_a") })
-		f.ReadTimeout = time.Minute
+		f.System.ReadTimeout = time.Minute
 		f.store.OnList = func(ctx context.Context, n *fakelab.Node, rows []cluster.Row) ([]cluster.Row, error) {
 			if n.Config().Index == 1 && lags.Swap(false) {
 				rows = nil

@@ -24,7 +24,7 @@ const (
 
 // lifeOf returns the attempts of an application's operations that the cluster of a cycle has got so far.
 func lifeOf(c *cycle) []liveness.Request {
-	if c.plan.workload.Family != history.Applications {
+	if c.plan.Workload.Family != history.Applications {
 		return nil
 	}
 	life := slices.Clone(c.deployment.life)
@@ -81,7 +81,7 @@ func (r *Runner) sendLifeAgain(ctx context.Context, refused *cycle, refusals []h
 	}
 	if err == nil {
 		upSince := refused.nodes.upSince
-		life := liveness.Life{Requests: lifeOf(refused), Clients: c.plan.settings.clients(), Began: refused.rec.started.Sub(upSince)}
+		life := liveness.Life{Requests: lifeOf(refused), Clients: c.plan.Settings.clients(), Began: refused.rec.started.Sub(upSince)}
 		limited, cancel := context.WithTimeout(ctx, minControlTime+lifeFactor*time.Since(upSince))
 		defer cancel()
 		c.liveness.findCauses(limited, life, refusals)

@@ -28,10 +28,10 @@ type requestLog struct {
 // only named less exactly.
 func (l *requestLog) prepare(ctx context.Context) {
 	p := l.plan
-	if !p.logsRequests || !p.roles.AreDifferent() || profiler.Obstacle(p.place) != "" {
+	if !p.logsRequests() || !p.System.Roles.AreDifferent() || profiler.Obstacle(p.Place) != "" {
 		return
 	}
-	if !slices.ContainsFunc(append([]schedule.Schedule{p.schedule}, p.later...), selectsPorts) {
+	if !slices.ContainsFunc(append([]schedule.Schedule{p.Schedule}, p.Later...), selectsPorts) {
 		_, _ = l.nodes.harness.Proxy(ctx)
 	}
 }
@@ -42,7 +42,7 @@ func selectsPorts(s schedule.Schedule) bool {
 }
 
 func (l *requestLog) begin(ctx context.Context) {
-	if l.plan.roles.AreDifferent() {
+	if l.plan.System.Roles.AreDifferent() {
 		l.proxy = l.nodes.harness.RunningProxy(ctx)
 	}
 	if l.proxy != nil {
@@ -61,14 +61,14 @@ func (l *requestLog) end(ctx context.Context) {
 // findAwaited finds the old requests for whose response the caller still waits. It asks the kernel which connections are open, because the
 // proxy cannot see a caller close a silent connection.
 func (l *requestLog) findAwaited(ctx context.Context) {
-	silencer := silence.Of(l.plan.lab.Network())
+	silencer := silence.Of(l.plan.Lab.Network())
 	if silencer == nil {
 		return
 	}
 	l.isAwaited = map[int]bool{}
 	openPorts := map[proxy.Link][]uint16{}
 	for i, r := range l.logged {
-		if !r.Ended.IsZero() || time.Since(r.Sent) < l.plan.settings.recoveryLimit()/2 {
+		if !r.Ended.IsZero() || time.Since(r.Sent) < l.plan.Settings.recoveryLimit()/2 {
 			continue
 		}
 		if _, isListed := openPorts[r.Link]; !isListed {
@@ -80,7 +80,7 @@ func (l *requestLog) findAwaited(ctx context.Context) {
 
 // requests returns History.Requests.
 func (l *requestLog) requests() (all []history.Request) {
-	roles := l.plan.roles
+	roles := l.plan.System.Roles
 	offset := func(at time.Time) time.Duration {
 		if at.IsZero() {
 			return history.Never
@@ -90,7 +90,7 @@ func (l *requestLog) requests() (all []history.Request) {
 	for i, r := range l.logged {
 		from := roles.Of(r.From)
 		isBetweenReplicas := from.CanReplace(roles.Of(r.To))
-		if isBetweenReplicas || l.plan.redactor.Finds(r.Name) {
+		if isBetweenReplicas || l.plan.Redactor.Finds(r.Name) {
 			continue
 		}
 		all = append(all, history.Request{

@@ -118,7 +118,7 @@ func (re *rereader) run(ctx context.Context, hasAgreed bool) error {
 func (re *rereader) awaitRows(ctx context.Context, s settledRows, hasAgreed bool) (history.Reread, error) {
 	began := re.rec.elapsed()
 	for {
-		isLast := re.rec.elapsed()-began >= re.plan.settings.SettleTimeout || !hasAgreed
+		isLast := re.rec.elapsed()-began >= re.plan.Settings.SettleTimeout || !hasAgreed
 		r := re.reread(ctx, s)
 		if err := re.nodes.checkExits(); err != nil {
 			return r, err
@@ -137,7 +137,7 @@ func (re *rereader) awaitRows(ctx context.Context, s settledRows, hasAgreed bool
 // placedKeys returns the keys of a sharded service that have enough copies, so that the other nodes may lack them. It assumes that a node
 // which could not be read has a copy.
 func (re *rereader) placedKeys(s settledRows, readings []history.Observation) map[string]bool {
-	if !re.plan.traits.Sharded {
+	if !re.plan.System.Traits().Sharded {
 		return nil
 	}
 	var read []int
@@ -153,7 +153,7 @@ func (re *rereader) placedKeys(s settledRows, readings []history.Observation) ma
 			}
 		}
 	}
-	needed := min(re.plan.settings.Quorum, len(re.rec.history.Holding())) - len(re.rec.history.Holding(read...))
+	needed := min(re.plan.Settings.Quorum, len(re.rec.history.Holding())) - len(re.rec.history.Holding(read...))
 	if len(read) == len(readings) {
 		needed = max(needed, 1)
 	}

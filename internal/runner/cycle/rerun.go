@@ -72,7 +72,7 @@ func (f *finishedRun) rerunReasons() []rerunReason {
 		{applies: f.suspectsFilter, rerun: f.rerunWithoutFilter},
 		// 7. The service was too slow while it was being profiled.
 		{applies: f.suspectsProfile, rerun: f.rerunWithoutProfile},
-		// 8. In a search, the service has recovered too late while the host was busy.
+		// 8. With Policy.ConfirmsLateRecovery, the service has recovered too late while the host was busy.
 		{applies: f.suspectsBusyHost, rerun: f.rerunToConfirm},
 		// 9. The fault has met too few requests or only idle links, or the run that is being replayed had another attempt.
 		{applies: f.needsNextAttempt, followUp: nextAttempt},
@@ -134,7 +134,7 @@ func (f *finishedRun) switchToDrive(ctx context.Context) bool {
 // mayBlameHarness reports whether the run has a failure that a hook or the profile could explain. Experiments that lose data or watch
 // files, and the run of failsWithoutRules, keep their results.
 func (f *finishedRun) mayBlameHarness() bool {
-	keepsResult := f.cycle.plan.losesData() || f.cycle.killer.outside != nil || f.runner.control.Filter == diskcalls.WithoutRules
+	keepsResult := f.cycle.plan.losesData() || f.cycle.killer.outside != nil || f.runner.Control.Filter == diskcalls.WithoutRules
 	return hasFailed(f.result.Record) && !keepsResult
 }
 
@@ -196,49 +196,49 @@ func (f *finishedRun) rerunFailure(ctx context.Context) (Result, followUp) {
 }
 
 func (f *finishedRun) rerunWithoutTracer(ctx context.Context) (Result, followUp) {
-	control := f.runner.control
+	control := f.runner.Control
 	control.AvoidsTracer = true
 	return f.rerunWithControl(ctx, control, needsTracer)
 }
 
 func (f *finishedRun) rerunWithRing(ctx context.Context) (Result, followUp) {
-	control := f.runner.control
+	control := f.runner.Control
 	control.AllowsRing = true
 	return f.rerunWithControl(ctx, control, needsRing)
 }
 
 func (f *finishedRun) rerunWithoutFilter(ctx context.Context) (Result, followUp) {
-	control := f.runner.control
+	control := f.runner.Control
 	control.Filter = diskcalls.WithoutFilter
 	return f.rerunWithControl(ctx, control, needsFilter)
 }
 
 func (f *finishedRun) rerunWithoutProfile(ctx context.Context) (Result, followUp) {
-	return f.rerunWithControl(ctx, f.runner.control, "")
+	return f.rerunWithControl(ctx, f.runner.Control, "")
 }
 
 func (f *finishedRun) rerunToConfirm(ctx context.Context) (Result, followUp) {
 	f.id.starvedRepeats++
-	return f.rerunWithControl(ctx, f.runner.control, notConfirmed)
+	return f.rerunWithControl(ctx, f.runner.Control, notConfirmed)
 }
 
 // rerunWithControl runs the same attempt again with the given hooks, and without a profile. If the failure is gone, the new record gets
 // the note, unless that is empty.
 func (f *finishedRun) rerunWithControl(ctx context.Context, control callhook.Control, note string) (Result, followUp) {
 	r := f.runner
-	before := r.control
-	r.control = control
+	before := r.Control
+	r.Control = control
 	r.Observes = profile.Nothing
 	r.Deadline = time.Time{} // it must reach the same round
 	result, next := f.rerunFailure(ctx)
-	r.control = before
+	r.Control = before
 	if f.cycle.rec.profile != nil {
 		result.Record.Profile = f.cycle.profile.withoutRestarts()
 	}
 	if note != "" && !hasFailed(result.Record) && !result.Record.Interrupted {
 		result.Record.Notes = append(result.Record.Notes, note)
 		if workedAt(f.cycle).IsZero() { // each later cluster would fail to start, too
-			r.control.AllowsRing = control.AllowsRing
+			r.Control.AllowsRing = control.AllowsRing
 		}
 	}
 	return result, next

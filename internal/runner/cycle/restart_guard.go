@@ -29,8 +29,8 @@ func (g *restartGuard) suspects(round int) []int { return append(g.targets(round
 
 // mayExit returns the nodes whose role may exit and be restarted. Any fault may end such a node, even long after it has stopped working.
 func (g *restartGuard) mayExit() (nodes []int) {
-	for node := range g.plan.settings.Nodes {
-		if g.plan.roles.Of(node).Restarts {
+	for node := range g.plan.Settings.Nodes {
+		if g.plan.System.Roles.Of(node).Restarts {
 			nodes = append(nodes, node)
 		}
 	}
@@ -40,8 +40,8 @@ func (g *restartGuard) mayExit() (nodes []int) {
 // targets returns the nodes that the faults of a round may restart. It returns none if that is only the node that the round before has
 // just restarted.
 func (g *restartGuard) targets(round int) []int {
-	rounds := g.plan.schedule.Rounds
-	nodes := schedule.RestartTargets(g.plan.settings.Nodes, rounds[round].Faults...)
+	rounds := g.plan.Schedule.Rounds
+	nodes := schedule.RestartTargets(g.plan.Settings.Nodes, rounds[round].Faults...)
 	if len(nodes) != 1 || len(rounds[round-1].Faults) != 1 {
 		return nodes
 	}
@@ -60,10 +60,10 @@ func (g *restartGuard) targets(round int) []int {
 
 // isNeededAfterSettling reports whether the work of the service must be done before a round.
 func (g *restartGuard) isNeededAfterSettling(round int) bool {
-	if round == len(g.plan.schedule.Rounds) || !g.work.applies() {
+	if round == len(g.plan.Schedule.Rounds) || !g.work.applies() {
 		return false
 	}
-	return !g.plan.isSearch || len(g.suspects(round)) > 0
+	return !g.plan.Policy.DefersWorkChecks || len(g.suspects(round)) > 0
 }
 
 // check reports whether some nodes work. It sends the requests of the liveness check, and then waits until the invariants hold for those
@@ -72,25 +72,25 @@ func (g *restartGuard) check(ctx context.Context, nodes []int) bool {
 	if g.liveness.monitor == nil {
 		return true
 	}
-	if len(g.plan.roles) > 0 { // other roles show their work through those that serve
-		nodes = slices.Concat(nodes, g.plan.roles.Serving(g.plan.settings.Nodes))
+	if len(g.plan.System.Roles) > 0 { // other roles show their work through those that serve
+		nodes = slices.Concat(nodes, g.plan.System.Roles.Serving(g.plan.Settings.Nodes))
 	}
 	if !g.liveness.monitor.Check(ctx, nodes) {
 		return false
 	}
-	return g.plan.settings.Rate > 0 || g.work.await(ctx) // clients with a fixed rate cannot pause
+	return g.plan.Settings.Rate > 0 || g.work.await(ctx) // clients with a fixed rate cannot pause
 }
 
-// watch runs the checks beside a round of a written schedule, until stop is called. It begins no check if less than the recovery limit
+// watch runs the checks beside a round, until stop is called. It begins no check if less than the recovery limit
 // remains of the round. Such a check could not fail, and its pause of the clients would leave the next fault without a backlog.
 func (g *restartGuard) watch(ctx context.Context, round int, faults *faultProgress) (stop func()) {
-	if g.plan.isSearch {
+	if g.plan.Policy.DefersWorkChecks {
 		return func() {}
 	}
 	const looksPerLimit, checksPerLimit = 50, 4
-	limit := g.plan.settings.recoveryLimit()
+	limit := g.plan.Settings.recoveryLimit()
 	interval := limit / looksPerLimit
-	if !g.plan.schedule.IsTimed() { // its faults wait for the clients, and most such rounds end much sooner
+	if !g.plan.Schedule.IsTimed() { // its faults wait for the clients, and most such rounds end much sooner
 		interval = limit / checksPerLimit
 	}
 	lastChance := g.plannedEnd(round) - limit
@@ -115,7 +115,7 @@ func (g *restartGuard) watch(ctx context.Context, round int, faults *faultProgre
 
 // plannedEnd returns the end of a round that begins now. It is Unbounded if that depends on the service.
 func (g *restartGuard) plannedEnd(round int) time.Duration {
-	s := g.plan.schedule
+	s := g.plan.Schedule
 	if !s.IsTimed() {
 		return history.Unbounded
 	}
@@ -143,9 +143,9 @@ func (g *restartGuard) restartedLater(round int) (nodes []int) {
 	for g.plan.skipsRecoveryAfter(last) {
 		last++
 	}
-	for _, f := range slices.Concat(scheduleFaults(g.plan.schedule)[round : last+1]...) {
+	for _, f := range slices.Concat(scheduleFaults(g.plan.Schedule)[round : last+1]...) {
 		if !hasRun[g.plan.windowID(&f)] {
-			nodes = append(nodes, schedule.RestartTargets(g.plan.settings.Nodes, f.Fault)...)
+			nodes = append(nodes, schedule.RestartTargets(g.plan.Settings.Nodes, f.Fault)...)
 		}
 	}
 	return nodes

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/runner/search"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
@@ -82,7 +83,9 @@ func TestRestartHidesNoStuckWorker(t *testing.T) {
 		for stall, want := range map[time.Duration]metrics.Verdict{2 * time.Second: metrics.Pass, time.Hour: metrics.Fail} {
 			t.Run(text+" "+stall.String(), func(t *testing.T) {
 				simulate(t, text, func(_ *testing.T, f *fixture) {
-					f.Generated = isSearch
+					if isSearch {
+						f.Policy = search.Policy()
+					}
 					newJobQueue(f, stall)
 					f.run().want(want, "drains")
 				})
@@ -120,7 +123,7 @@ func TestFirstFaultWaitsForTheWorker(t *testing.T) {
 
 func TestSearchRestartsNoStuckServer(t *testing.T) {
 	simulate(t, chainOf(1, "pause(node=1)", "kill(node=2,down=20ms)"), func(t *testing.T, f *fixture) {
-		f.Generated = true
+		f.Policy = search.Policy()
 		var isStuck atomic.Bool
 		f.on(event.FaultInjected, func(e event.Event) { isStuck.Store(!e.FaultWindow.Killed) })
 		f.store.OnWrite = func(_ context.Context, n *fakelab.Node, _ cluster.Write) *cluster.WriteResult {
@@ -139,7 +142,7 @@ func TestSearchRestartsNoStuckServer(t *testing.T) {
 
 func TestSearchWaitsOnlyForNodesThatLivedThroughAFault(t *testing.T) {
 	simulate(t, chainOf(1, "kill(node=1,down=20ms)", "kill(node=1)", "pause", "kill(node=1)", "kill(node=2)"), func(t *testing.T, f *fixture) {
-		f.Generated = true
+		f.Policy = search.Policy()
 		newJobQueue(f, 0)
 		o := f.run()
 		o.want(metrics.Pass)
@@ -154,7 +157,7 @@ func TestSearchWaitsOnlyForNodesThatLivedThroughAFault(t *testing.T) {
 func TestWorkerMayExitUntilItsDatabaseIsBack(t *testing.T) {
 	for recovery, want := range map[time.Duration]metrics.Verdict{4900 * time.Millisecond: metrics.Pass, 8 * time.Second: metrics.Fail, time.Hour: metrics.Fail} {
 		simulate(t, "kill(node=1,down=100ms)", func(_ *testing.T, f *fixture) {
-			f.Roles = history.Roles{{Name: "db", Count: 2, Serves: true, HoldsData: true}, {Name: "worker", Count: 1, Restarts: true}}
+			f.System.Roles = history.Roles{{Name: "db", Count: 2, Serves: true, HoldsData: true}, {Name: "worker", Count: 1, Restarts: true}}
 			var worker *fakelab.Node
 			var recovered time.Time
 			exit := func() { worker.Exit(cluster.Exit{Status: "exit status 1"}) }
@@ -179,7 +182,7 @@ func TestWorkerMayExitUntilItsDatabaseIsBack(t *testing.T) {
 func TestLateExitHidesNoStuckWorker(t *testing.T) {
 	for stall, want := range map[time.Duration]metrics.Verdict{time.Second: metrics.Pass, time.Hour: metrics.Fail} {
 		simulate(t, "pause(node=1,for=200ms) with(load=12s)", func(_ *testing.T, f *fixture) {
-			f.Roles = history.Roles{{Name: "db", Count: 2, Serves: true, HoldsData: true}, {Name: "worker", Count: 1, Restarts: true}}
+			f.System.Roles = history.Roles{{Name: "db", Count: 2, Serves: true, HoldsData: true}, {Name: "worker", Count: 1, Restarts: true}}
 			f.Settings.Quorum = 1 // the fake store would count the worker as a copy
 			q := newJobQueue(f, stall)
 			var firstStart sync.Once

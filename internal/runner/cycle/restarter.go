@@ -46,7 +46,7 @@ func (r *restarter) restartKilled(ctx context.Context) error {
 			return err
 		}
 	}
-	for _, group := range leases.StartOrder(r.plan.server, r.nodes.all(), connected) {
+	for _, group := range leases.StartOrder(r.plan.Server, r.nodes.all(), connected) {
 		if err := r.restartTogether(ctx, group); err != nil {
 			return err
 		}
@@ -56,26 +56,26 @@ func (r *restarter) restartKilled(ctx context.Context) error {
 
 // needsOthers reports whether a node cannot be started and read on its own.
 func (r *restarter) needsOthers(node int) bool {
-	role := r.plan.roles.Of(node)
-	hasDependencies := len(cluster.Dependencies(r.plan.server, node)) > 0
-	startsLast := leases.FollowsBackEnds(r.plan.server, r.nodes.node(node))
-	return r.plan.settings.NeedsPeers || !role.Serves || role.Restarts || hasDependencies || startsLast
+	role := r.plan.System.Roles.Of(node)
+	hasDependencies := len(cluster.Dependencies(r.plan.Server, node)) > 0
+	startsLast := leases.FollowsBackEnds(r.plan.Server, r.nodes.node(node))
+	return r.plan.Settings.NeedsPeers || !role.Serves || role.Restarts || hasDependencies || startsLast
 }
 
 // restart restarts one node. If the node does not become ready, that is a failure of the system and
 // not an error of the harness.
 func (r *restarter) restart(ctx context.Context, node int) error {
-	err := r.plan.lab.Isolate(node)
+	err := r.plan.Lab.Isolate(node)
 	if errors.Is(err, errors.ErrUnsupported) {
 		return r.restartTogether(ctx, []int{node})
 	}
 	if err != nil {
 		return fmt.Errorf("cut off %s before its restart: %w", r.nodes.label(node), err)
 	}
-	r.cleanup.push(func(context.Context) error { return r.plan.lab.Rejoin(node) })
+	r.cleanup.push(func(context.Context) error { return r.plan.Lab.Rejoin(node) })
 	restart := history.Restart{Node: node, Started: r.rec.elapsed(), Ready: history.Never, Rejoined: history.Never}
 	defer func() { r.rec.addRestarts(restart) }()
-	ready, cancel := r.plan.settings.RestartContext(ctx)
+	ready, cancel := r.plan.Settings.RestartContext(ctx)
 	defer cancel()
 	if err := r.nodes.node(node).Start(ready); err != nil {
 		restart.Error = err.Error()
@@ -84,7 +84,7 @@ func (r *restarter) restart(ctx context.Context, node int) error {
 	}
 	restart.Ready = r.rec.elapsed()
 	r.readFirst(ctx, node)
-	if err := r.plan.lab.Rejoin(node); err != nil {
+	if err := r.plan.Lab.Rejoin(node); err != nil {
 		return fmt.Errorf("reconnect %s: %w", r.nodes.label(node), err)
 	}
 	restart.Rejoined = r.rec.elapsed()
@@ -94,7 +94,7 @@ func (r *restarter) restart(ctx context.Context, node int) error {
 // readFirst reads a restarted node while it is cut off from the others. The node may still be loading its data, so it gets the recovery
 // limit. If one such wait has failed, the service needs its peers to be read, and later cycles do not wait.
 func (r *restarter) readFirst(ctx context.Context, node int) {
-	deadline := r.rec.elapsed() + r.plan.settings.recoveryLimit()
+	deadline := r.rec.elapsed() + r.plan.Settings.recoveryLimit()
 	isDamaged := slices.Contains(r.rec.history.CorruptedNodes(), node)
 	isFollower := func(readings []history.Observation) bool { return r.rec.history.ListsAtLeader && readings[0].Routed }
 	var readings []history.Observation
@@ -111,14 +111,14 @@ func (r *restarter) readFirst(ctx context.Context, node int) {
 
 // restartTogether restarts nodes that need each other to become ready.
 func (r *restarter) restartTogether(ctx context.Context, nodes []int) error {
-	ready, cancel := r.plan.settings.RestartContext(ctx)
+	ready, cancel := r.plan.Settings.RestartContext(ctx)
 	defer cancel()
 	restarts := make([]history.Restart, len(nodes))
 	var group sync.WaitGroup
 	for i, node := range nodes {
 		group.Go(func() {
 			restarts[i] = r.nodes.startJoined(ready, node)
-			restarts[i].Patient = r.plan.roles.Of(node).Restarts
+			restarts[i].Patient = r.plan.System.Roles.Of(node).Restarts
 		})
 	}
 	group.Wait()

@@ -13,7 +13,7 @@ import (
 	"chaosctl/runner/event"
 )
 
-// deployment is the state that lasts as long as a cluster. With Runner.Reuse, that is several cycles. Each part of a cycle gets only
+// deployment is the state that lasts as long as a cluster. With Series.Reuse, that is several cycles. Each part of a cycle gets only
 // its own field.
 type deployment struct {
 	nodes     clusterState    // of nodeSet
@@ -68,7 +68,7 @@ func (p *pastCycles) clusterFailed(err error) error {
 // wasUsedUp reports whether an application on a reused cluster has declined the warm-up, or every change after it. Earlier cycles may
 // have bought the whole stock of a shop, so only a new cluster can show whether the service works.
 func wasUsedUp(c *cycle) bool {
-	if c.plan.workload.Family != history.Applications || len(c.plan.precededBy) == 0 {
+	if c.plan.Workload.Family != history.Applications || len(c.plan.precededBy) == 0 {
 		return false
 	}
 	if stop := c.rec.stopReason; stop != nil {

@@ -110,7 +110,7 @@ func (r *round) runFaults(ctx context.Context) error {
 		stopChecks := r.guard.watch(ctx, r.index, &r.progress)
 		defer stopChecks()
 	}
-	loadEnds := time.After(r.plan.schedule.Load)
+	loadEnds := time.After(r.plan.Schedule.Load)
 	errs := make([]error, len(r.faults))
 	var active, armed sync.WaitGroup
 	for i := range r.faults {
@@ -147,11 +147,11 @@ func (r *round) runFaults(ctx context.Context) error {
 // event or its node any longer. After the second one, running injections are canceled. The clock starts once the round's burst has been
 // sent.
 func (r *round) limitWaits(ctx context.Context) (stop func()) {
-	patience := r.length*time.Duration(r.plan.attempt) + 2*r.plan.settings.recoveryLimit()
+	patience := r.length*time.Duration(r.plan.attempt) + 2*r.plan.Settings.recoveryLimit()
 	limit := injectTimeout
-	if r.plan.isSearch { // the next round makes better use of the time
+	if r.plan.Policy.LimitsFaultWaits { // the next round makes better use of the time
 		patience = r.length + timedMargin
-		limit = r.plan.settings.recoveryLimit()
+		limit = r.plan.Settings.recoveryLimit()
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	var timer sync.WaitGroup

@@ -3,21 +3,14 @@ package cycle
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"os"
 	"runtime"
 	"slices"
 	"strings"
 	"time"
 
-	"chaosctl/cluster"
-	"chaosctl/cluster/lab"
-	"chaosctl/cluster/system"
-	"chaosctl/internal/input/secret"
 	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/runner/schedule"
-	"chaosctl/internal/sys/callhook"
-	"chaosctl/internal/sys/child"
 	"chaosctl/internal/sys/filetree"
 	"chaosctl/internal/sys/simdisk"
 	"chaosctl/internal/sys/simdisk/drive"
@@ -25,80 +18,15 @@ import (
 	"chaosctl/metrics/check"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
-	"chaosctl/runner/load"
 )
 
 // Runner runs cycles one after the other, in one lab.
 type Runner struct {
-	Settings             Settings
-	Campaign             string // its id
-	Schedule             schedule.Schedule
-	Server               cluster.Server
-	Program, NextProgram string             // as in fault.Setup
-	Log                  system.LogPatterns // of the server
-	Roles                history.Roles
-	Traits               history.Traits
-	OtherWorkloads       []string // as in system.Kind
-	Unstated             []string // as in system.Kind
-	Checkout             string   // as in history.History
-	Workload             load.Kind
-	Checkers             []check.Checker
-	Place                lab.Kind
-	Lab                  lab.Lab
-	WorkDir              string // holds the nodes' data during a cycle
-	// LogDir returns the folder that keeps the nodes' logs of a cycle that did not pass.
-	LogDir func(cycle int) string
-	// DataDir returns the folder that keeps the nodes' data of a failed cycle. It may be nil.
-	DataDir         func(cycle int) string
-	KeepsSecretData bool // also if the redactor has secrets
+	Inputs
 
-	Emit func(event.Event)
-	Heal *child.HealSignal // ends active faults before their time; may be nil
-	// Redactor removes secrets from histories and kept logs. It may be nil.
-	Redactor *secret.Redactor
-	// RequestTimeout is how long clients wait for an answer; 0 for longer than any fault.
-	RequestTimeout time.Duration
-	ReadTimeout    time.Duration // for one full read of one node; 0 selects the default
-	// WatchStalls is usage.WatchStalls, or nil if the lab runs no processes.
-	WatchStalls func(elapsed func() time.Duration) (stop func() []history.Stall)
-	// Reuse is the highest number of cycles on one cluster. Above 1, Continues must report whether a cycle follows the given one.
-	Reuse     int
-	Continues func(cycle int) bool
-	// Replayed are the attempts that ran on one cluster in an earlier run, and that run again.
-	Replayed []history.Attempt
-	// Drawn holds, by WindowID, the parameters that faults drew in an earlier run.
-	Drawn map[string]map[string]string
-	// Generated is set in a search. The schedule, its settings and its workload may then change between cycles, and Later has the
-	// schedules that may follow on the same cluster.
-	Generated bool
-	Later     []schedule.Schedule
-	// Patient makes generated faults wait for their moment as long as named ones. It is set for the cycle that a replay or a
-	// trial is about.
-	Patient bool
-	// LogsRequests puts a proxy between different roles even if no fault needs one, so that a failure can be traced to a request.
-	// Applications and generated schedules always get it.
-	LogsRequests bool
-	// Disk is history.ModelDisk or history.DriveDisk if power cuts must use that one, wherever the host has it.
-	Disk string
-	// Observes says which profile of the service the next cycle records.
-	Observes profile.Subject
-	// MostClients bounds the load with which a survey measures how many clients the service can take; 0 leaves that out.
-	MostClients int
-	// FitsLimits lets a survey wait longer for the workers, because the limits of the later cycles follow from that wait.
-	FitsLimits bool
-	// Baselines are those of profile.Survey, if the campaign has them.
-	Baselines json.RawMessage
-	// Deadline is the time after which a search begins no further round; zero for none.
-	Deadline time.Time
-	// LoadLimit is the time after which a chain of the search begins no further round; 0 for none. It needs a Deadline.
-	LoadLimit time.Duration
-
-	kept *deployment // that a cycle has left to the next one
-	past pastCycles
-
-	control    callhook.Control // of the attempt that runs
-	experiment *Experiment      // that runs; nil for a schedule
-	reach      reach            // of the last experiment
+	kept  *deployment // that a cycle has left to the next one
+	past  pastCycles
+	reach reach // of the last experiment
 }
 
 // Result is the outcome of a cycle.
@@ -135,7 +63,7 @@ func (r *Runner) Run(ctx context.Context, number, firstAttempt int) Result {
 	starvedRepeats := 0
 	var seen *profile.Profile
 	for {
-		mayRepeat := !r.Generated && r.experiment == nil && attempt-firstAttempt < maxAttempts-1
+		mayRepeat := !r.Policy.SingleAttempt && attempt-firstAttempt < maxAttempts-1
 		result, next := r.attempt(ctx, runID{number: number, attempt: attempt, starvedRepeats: starvedRepeats, mayRepeat: mayRepeat})
 		seen = cmp.Or(seen, result.Record.Profile)
 		result.Record.Profile = seen
@@ -204,9 +132,9 @@ func (r *Runner) tearDown(ctx context.Context, c *cycle, dataDir string) Result 
 	result := c.stopAndJudge(ctx, dataDir, r.explainRefusals)
 	r.reach = c.killer.reach
 	if result.Record.Verdict != metrics.Pass {
-		_ = keepMergedLog(c.plan, c.rec, r.LogDir(c.plan.number)) // removeFiles meets the same error
+		_ = keepMergedLog(c.plan, c.rec, r.LogDir(c.plan.number)) // RemoveFiles meets the same error
 	}
-	c.rec.harnessFailed(r.removeFiles(c.plan, result.Record.Verdict))
+	c.rec.harnessFailed(r.RemoveFiles(c.plan.number, result.Record.Verdict))
 	stop := c.rec.stopReason
 	result.StopReason = stop
 	if stop != nil && stop.Code != event.Unhealthy && result.Record.HarnessError == nil {
@@ -222,71 +150,19 @@ func (r *Runner) begin(number, attempt int) *cycle {
 	if d == nil {
 		d = newDeployment()
 	}
-	return newCycle(r.plan(number, attempt, d.attempts), d, &r.past)
+	return newCycle(&plan{Inputs: r.Inputs, number: number, attempt: attempt, precededBy: slices.Clone(d.attempts)}, d, &r.past)
 }
 
-func (r *Runner) plan(number, attempt int, precededBy []history.Attempt) *plan {
-	return &plan{
-		campaign:    r.Campaign,
-		number:      number,
-		attempt:     attempt,
-		settings:    r.Settings,
-		schedule:    r.Schedule,
-		experiment:  r.experiment,
-		isGenerated: r.Generated,
-		isSearch:    r.Generated && !r.Patient,
-		observes:    r.Observes,
-		mostClients: r.MostClients,
-		fitsLimits:  r.FitsLimits,
-		baselines:   r.Baselines,
-		deadline:    r.Deadline,
-		loadLimit:   r.LoadLimit,
-		control:     r.control,
-		disk:        r.Disk,
-		workload:    r.Workload,
-		checkers:    r.Checkers,
-
-		logsRequests: r.LogsRequests || r.Generated || r.Workload.Family == history.Applications,
-
-		server:         r.Server,
-		program:        r.Program,
-		nextProgram:    r.NextProgram,
-		logPatterns:    r.Log,
-		roles:          r.Roles,
-		traits:         r.Traits,
-		otherWorkloads: r.OtherWorkloads,
-		unstated:       r.Unstated,
-		checkout:       r.Checkout,
-		requestTimeout: r.RequestTimeout,
-		readTimeout:    r.ReadTimeout,
-
-		place:           r.Place,
-		lab:             r.Lab,
-		workDir:         r.WorkDir,
-		redactor:        r.Redactor,
-		keepsSecretData: r.KeepsSecretData,
-		healSignal:      r.Heal,
-		emit:            r.Emit,
-		watchStalls:     r.WatchStalls,
-
-		reuse:      r.Reuse,
-		continues:  r.Continues,
-		precededBy: slices.Clone(precededBy),
-		later:      r.Later,
-		replayed:   r.Replayed,
-		drawn:      r.Drawn,
-	}
-}
-
-// removeFiles removes the nodes' data, and keeps their logs unless the cycle has passed.
-func (r *Runner) removeFiles(p *plan, verdict metrics.Verdict) error {
+// RemoveFiles removes the nodes' data, and keeps their logs unless the cycle has passed.
+func (r *Runner) RemoveFiles(number int, verdict metrics.Verdict) error {
+	dir := WorkDir(r.WorkDir, number, r.Reuse)
 	var logErr error
 	if verdict == metrics.Pass {
-		logErr = os.RemoveAll(r.LogDir(p.number)) // of an earlier attempt
+		logErr = os.RemoveAll(r.LogDir(number)) // of an earlier attempt
 	} else {
-		logErr = KeepLogs(p.dir(), r.LogDir(p.number), r.Redactor)
+		logErr = KeepLogs(dir, r.LogDir(number), r.Redactor)
 	}
-	dataErr := filetree.Remove(p.dir())
+	dataErr := filetree.Remove(dir)
 	return cmp.Or(logErr, dataErr)
 }
 
@@ -301,7 +177,7 @@ func (r *Runner) Adopt(ctx context.Context, s schedule.Schedule) bool {
 
 // CrashRecord returns the record of a cycle whose shard died.
 func (r *Runner) CrashRecord(info history.CycleInfo, interrupted bool, reason string) metrics.Record {
-	h := r.plan(info.Cycle, info.Attempts, nil).newHistory()
+	h := r.NewHistory(info.Cycle)
 	h.Interrupted = interrupted
 	if !interrupted {
 		h.Errors = []string{reason}

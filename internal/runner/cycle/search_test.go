@@ -45,7 +45,9 @@ func TestGeneratedSchedulesPass(t *testing.T) {
 					f.needPeer()
 				}
 				f.on(event.StageStarted, func(event.Event) { time.Sleep(time.Microsecond) }) // a real restart never has the time of its kill
-				f.Generated, f.Reuse, f.Continues = true, len(schedules), func(cycle int) bool { return cycle < len(schedules) }
+				f.Policy = search.Policy()
+				f.Reuse = len(schedules)
+				f.Continues = func(cycle int) bool { return cycle < len(schedules) }
 				for i, s := range schedules {
 					f.Schedule, f.Later = s, schedules[i+1:]
 					o := f.runCycle(t.Context(), i+1)

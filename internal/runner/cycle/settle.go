@@ -75,14 +75,14 @@ func (s *settler) settle(ctx context.Context, stage history.Stage, nodes []int) 
 	w := &settling{
 		stage:      stage,
 		nodes:      nodes,
-		deadline:   now + s.plan.settings.SettleTimeout,
-		recovered:  s.rec.history.UndisturbedFrom(now) + s.plan.settings.MaxRecovery,
+		deadline:   now + s.plan.Settings.SettleTimeout,
+		recovered:  s.rec.history.UndisturbedFrom(now) + s.plan.Settings.MaxRecovery,
 		lastChange: now,
 	}
 	var isOver, isLate bool
 	poll(ctx, func(try int) bool {
 		began := s.rec.elapsed() // a slow reading may show the state of its beginning
-		readsAll := try%readAllEach == 0 || began >= w.deadline || s.plan.traits.Sharded
+		readsAll := try%readAllEach == 0 || began >= w.deadline || s.plan.System.Traits().Sharded
 		s.readAgain(ctx, w, readsAll)
 		err = s.nodes.checkExits()
 		if err != nil {
@@ -116,7 +116,7 @@ func (s *settler) readAgain(ctx context.Context, w *settling, readsAll bool) {
 	isNew := func() bool { return w.stage == history.AtFinal || s.hasRelapsed(w.last) }
 	isNewFailure := anyUnreadable(w.last) && isNew()
 	if isNewFailure && !w.isExtended { // the limit counts from this failure
-		w.recovered = max(w.recovered, s.rec.elapsed()+s.plan.settings.MaxRecovery)
+		w.recovered = max(w.recovered, s.rec.elapsed()+s.plan.Settings.MaxRecovery)
 		w.isExtended = true
 	}
 	hasChanged := s.recordPoll(w.last)
@@ -133,7 +133,7 @@ func (s *settler) assess(w *settling, began time.Duration) (isOver, isLate bool)
 	}
 	unchanged := s.rec.elapsed() - w.lastChange
 	down := s.nodes.down()
-	awaitsFailover := s.plan.settings.Guarantees.ManualFailover && len(down) > 0
+	awaitsFailover := s.plan.Settings.Guarantees.ManualFailover && len(down) > 0
 	isDown := awaitsFailover || len(s.rec.history.Answering(down)) < len(w.nodes)
 	cannotReturn := func() bool { return s.hasMovedOn(w.last, unchanged) || s.lacksOnlyRemovedRows(w.last) }
 	isLostForGood := state == load.Lost && cannotReturn()
@@ -165,8 +165,8 @@ const quietDivisor = 10
 // hasMovedOn reports whether nodes that lack a change have recovered without it: they are equal, have acknowledged changes since the
 // faults, and have not changed for a good part of the recovery limit. With stale reads, they may still have it in a log.
 func (s *settler) hasMovedOn(readings []history.Observation, unchanged time.Duration) bool {
-	isQuiet := unchanged >= s.plan.settings.MaxRecovery/quietDivisor
-	mayStillArrive := s.plan.settings.Guarantees.StaleReads || s.lasting.anyActive()
+	isQuiet := unchanged >= s.plan.Settings.MaxRecovery/quietDivisor
+	mayStillArrive := s.plan.Settings.Guarantees.StaleReads || s.lasting.anyActive()
 	if !isQuiet || mayStillArrive || !s.isEqual(readings) {
 		return false
 	}
@@ -188,7 +188,7 @@ func (s *settler) state(readings []history.Observation) load.State {
 
 // isAgreed reports whether waiting cannot make nodes more alike.
 func (s *settler) isAgreed(readings []history.Observation) bool {
-	if s.plan.traits.Sharded && s.isEqual(readings) { // holders that agree may still be too few
+	if s.plan.System.Traits().Sharded && s.isEqual(readings) { // holders that agree may still be too few
 		return s.state(readings) == load.Settled
 	}
 	return load.Equal(readings) || s.state(readings) == load.Settled

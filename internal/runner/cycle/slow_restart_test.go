@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"chaosctl/internal/runner/search"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/test/fakelab"
@@ -38,7 +39,9 @@ func TestStarvedCycleIsRepeated(t *testing.T) {
 	} {
 		simulate(t, "kill(node=0)", func(t *testing.T, f *fixture) {
 			runs := 0
-			f.Generated = test.isSearch
+			if test.isSearch {
+				f.Policy = search.Policy()
+			}
 			f.WatchStalls = func(elapsed func() time.Duration) func() []history.Stall {
 				runs++
 				return func() []history.Stall { return []history.Stall{{Until: elapsed(), Delay: elapsed()}} }

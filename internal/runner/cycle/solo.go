@@ -25,7 +25,7 @@ const (
 // request and this outcome.
 func (r *round) runSolo(ctx context.Context, operation string) error {
 	defer clients.Direct{Load: r.part.Load}.HoldProbes()()
-	limited, cancel := context.WithTimeout(ctx, r.plan.settings.recoveryLimit())
+	limited, cancel := context.WithTimeout(ctx, r.plan.Settings.recoveryLimit())
 	defer cancel()
 	if !r.bursts.Rest(limited) { // the first client may still be busy
 		return r.runFaults(ctx)
@@ -99,7 +99,7 @@ func (c *chain) awaitSoloAck(ctx context.Context, bursts *clients.Bursts, hasFai
 	if c.trySoloAck(ctx, bursts, cmp.Or(c.solo.last, schedule.AnyOperation), hasFailed) {
 		return true
 	}
-	isServing := !hasFailed() && c.guard.check(ctx, c.plan.roles.Serving(c.plan.settings.Nodes))
+	isServing := !hasFailed() && c.guard.check(ctx, c.plan.System.Roles.Serving(c.plan.Settings.Nodes))
 	return isServing && c.trySoloAck(ctx, bursts, schedule.AnyOperation, hasFailed)
 }
 
@@ -108,7 +108,7 @@ func (c *chain) awaitSoloAck(ctx context.Context, bursts *clients.Bursts, hasFai
 // operation may need its data.
 func (c *chain) trySoloAck(ctx context.Context, bursts *clients.Bursts, operation string, hasFailed func() bool) (isAcked bool) {
 	const triesPerLimit = 5
-	limit := c.plan.settings.recoveryLimit()
+	limit := c.plan.Settings.recoveryLimit()
 	resting, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	if !bursts.Rest(resting) {
@@ -142,7 +142,7 @@ func (c *chain) clear(from int) {
 // isUndamaged reports whether the invariants hold once the client has sent its retries and the workers are done. A chain asks that
 // after each operation that ran alone, so it ends with the round that has done the damage.
 func (c *chain) isUndamaged(ctx context.Context, bursts *clients.Bursts) bool {
-	if c.plan.workload.Family == history.Applications {
+	if c.plan.Workload.Family == history.Applications {
 		clients.Direct{Load: bursts.Load}.SendRetries(ctx)
 	}
 	looking := c.audit.look(ctx)

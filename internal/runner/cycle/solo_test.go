@@ -8,6 +8,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/metrics/profile"
+	"chaosctl/internal/runner/search"
 	"chaosctl/metrics"
 	"chaosctl/runner/load"
 	"chaosctl/runner/load/application"
@@ -82,7 +83,7 @@ func TestSurveyMeasuresLatencyAndCapacity(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, "none with(clients=1,burst=1)", func(t *testing.T, f *fixture) {
 				f.Server = queueingShop{f.openShop(1), make(chan struct{}, test.workers), latency}
-				f.Generated = true
+				f.Policy = search.Policy()
 				f.Observes = profile.Operations
 				f.MostClients = test.most
 				o := f.run()

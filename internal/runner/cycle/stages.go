@@ -37,7 +37,7 @@ func (c *cycle) stages(yield func([]stage) bool) {
 	if c.plan.experiment != nil && !yield(c.experimentStages(load, settleA, []stage{restart, probe, settleB})) {
 		return
 	}
-	for c.progress.next < len(c.plan.schedule.Rounds) && !c.skipsLaterRounds() {
+	for c.progress.next < len(c.plan.Schedule.Rounds) && !c.skipsLaterRounds() {
 		if !yield([]stage{load}) {
 			return
 		}
@@ -61,7 +61,7 @@ func (c *cycle) hasJustHealed() bool {
 
 // run runs the stages and undoes the faults. The nodes keep running. The context of the stages comes from recorder.interruptible.
 func (c *cycle) run(ctx, stages context.Context) {
-	watchLab(stages, c.plan.lab, c.rec)
+	watchLab(stages, c.plan.Lab, c.rec)
 	c.runStages(stages)
 	c.profile.finish()
 	_ = c.faults.lasting.heal(ctx) // for their evidence, if a stage has failed; undoFaults tries again
@@ -69,7 +69,7 @@ func (c *cycle) run(ctx, stages context.Context) {
 	c.undoFaults(ctx)
 	c.logs.noteFaults()
 	c.inspector.collectAssertions(ctx)
-	checkLab(c.plan.lab, c.rec)
+	checkLab(c.plan.Lab, c.rec)
 }
 
 // runStages runs the stages in order and stops at the first that fails.
@@ -96,7 +96,7 @@ func (c *cycle) runEach(ctx context.Context, pending []stage) bool {
 		}
 		err := c.rec.measure(s.name, func() error { return s.run(ctx) })
 		err = cmp.Or(c.load.recordRouting(), err)
-		checkDisk(c.plan.workDir, c.rec)
+		checkDisk(c.plan.WorkDir, c.rec)
 		c.logs.mark()
 		switch {
 		case errors.Is(err, errLateExit):

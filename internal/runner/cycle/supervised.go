@@ -15,7 +15,7 @@ import (
 // awaitSupervisors waits for the nodes that a restart policy is bringing back, as long as for any other restart. It records those that are
 // not ready in time.
 func (r *restarter) awaitSupervisors(ctx context.Context) error {
-	ready, cancel := r.plan.settings.RestartContext(ctx)
+	ready, cancel := r.plan.Settings.RestartContext(ctx)
 	defer cancel()
 	var group sync.WaitGroup
 	for node := range r.nodes.all() {
@@ -67,7 +67,7 @@ func (r *restarter) backoff(nodes []int) time.Duration {
 			pause = max(pause, step*time.Duration(r.crashes(node)-1))
 		}
 	}
-	return min(pause, r.plan.settings.recoveryLimit()/leastTries)
+	return min(pause, r.plan.Settings.recoveryLimit()/leastTries)
 }
 
 // crashes counts how often a node has ended by itself since the last fault began.

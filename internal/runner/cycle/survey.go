@@ -99,9 +99,9 @@ func medianLatency(ctx context.Context, bursts *clients.Bursts, name string, run
 // Suppose that one worker needs 220 ms for an order. Of two orders at once, the second one waits 220 ms. Of four, the last one waits
 // 660 ms, which is too long. So the service gets two clients.
 func (s *surveyor) capacity(ctx context.Context, latency time.Duration) int {
-	served := min(1, s.plan.mostClients)
-	for served < s.plan.mostClients && ctx.Err() == nil {
-		more := min(2*served, s.plan.mostClients)
+	served := min(1, s.plan.MostClients)
+	for served < s.plan.MostClients && ctx.Err() == nil {
+		more := min(2*served, s.plan.MostClients)
 		if !s.workersCanTake(ctx, more) || !s.serves(ctx, more, latency) {
 			break
 		}

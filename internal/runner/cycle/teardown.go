@@ -44,7 +44,7 @@ func (c *cycle) stopNodes(ctx context.Context) {
 func (c *cycle) stopAndJudge(ctx context.Context, dataDir string, explainRefusals func(context.Context, *cycle)) Result {
 	c.requests.end(ctx)
 	c.stopNodes(ctx)
-	checkLab(c.plan.lab, c.rec)
+	checkLab(c.plan.Lab, c.rec)
 	h := &c.rec.history
 	h.Refusals = metrics.LastingRefusals(h)
 	judged := c.rec.judge()
@@ -55,7 +55,7 @@ func (c *cycle) stopAndJudge(ctx context.Context, dataDir string, explainRefusal
 		dataErr = c.keepData(dataDir)
 	}
 	c.rec.extendTeardown(c.deployment.cleanup.run(ctx))
-	checkLab(c.plan.lab, c.rec)
+	checkLab(c.plan.Lab, c.rec)
 	ended := c.rec.elapsed()
 	explainRefusals(ctx, c)
 	c.rec.controlTime = c.rec.elapsed() - ended
@@ -78,7 +78,7 @@ func (c *cycle) stopAndJudge(ctx context.Context, dataDir string, explainRefusal
 // are secrets, it keeps them only if the user has asked for that.
 func (c *cycle) keepData(to string) error {
 	isLocal := c.attached == nil && c.nodes.exists() && !slices.ContainsFunc(c.nodes.all(), isMirror)
-	mayLeakSecrets := c.plan.redactor.HasSecrets() && !c.plan.keepsSecretData
+	mayLeakSecrets := c.plan.Redactor.HasSecrets() && !c.plan.KeepsSecretData
 	if to == "" || !isLocal || mayLeakSecrets {
 		return nil
 	}
@@ -102,10 +102,10 @@ func (c *cycle) tearDown(ctx context.Context, steps *cleanupStack) {
 // isReusable reports whether the cycle has left its cluster as the next one needs it: complete, in agreement, and without a node
 // that may still exit because of an error of its disk.
 func (c *cycle) isReusable() bool {
-	if c.plan.reuse < 2 || !c.nodes.wasReady || c.rec.hasProblem() || len(metrics.LastingRefusals(&c.rec.history)) > 0 {
+	if c.plan.Reuse < 2 || !c.nodes.wasReady || c.rec.hasProblem() || len(metrics.LastingRefusals(&c.rec.history)) > 0 {
 		return false
 	}
-	if slices.ContainsFunc(c.plan.schedule.Faults(), injection.IsUpgrade) { // the next cycle needs the first program again
+	if slices.ContainsFunc(c.plan.Schedule.Faults(), injection.IsUpgrade) { // the next cycle needs the first program again
 		return false
 	}
 	for i, n := range c.nodes.all() {

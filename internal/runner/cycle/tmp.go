@@ -22,8 +22,8 @@ type tmpOwner interface{ Tmp() *privatetmp.Dir }
 
 // blockingTmp returns the /tmp of a running cluster if a rename fails only because that is private, and the service has made no choice.
 func blockingTmp(p *plan, nodes *nodeSet) *privatetmp.Dir {
-	owner, ok := p.lab.(tmpOwner)
-	if !ok || !nodes.exists() || cluster.FactsOf(p.server).Tmp != "" {
+	owner, ok := p.Lab.(tmpOwner)
+	if !ok || !nodes.exists() || cluster.FactsOf(p.Server).Tmp != "" {
 		return nil
 	}
 	for _, n := range nodes.configs() {

@@ -10,7 +10,9 @@ import (
 func TestTraitsReachWorkloadAndHistory(t *testing.T) {
 	for _, traits := range []history.Traits{{Routed: true}, {Sharded: true}} {
 		simulate(t, "none", func(t *testing.T, f *fixture) {
-			f.Traits = traits
+			f.System.Routed = traits.Routed
+			f.System.Sharded = traits.Sharded
+			f.System.ReadsSingleKeys = traits.ReadsSingleKeys
 			var env load.Env
 			newWorkload := f.Workload.New
 			f.Workload.New = func(e load.Env) (load.Workload, error) {

@@ -21,8 +21,8 @@ type trigger struct {
 func drawTrigger(p *plan, f *scheduledFault, changes int, earlier trigger) trigger {
 	r := p.stream(f.purpose(forMoment))
 	first := max(1, changes/10)
-	if p.settings.Guarantees.ManualFailover {
-		first = max(first, min(p.settings.clients()+1, changes/2))
+	if p.Settings.Guarantees.ManualFailover {
+		first = max(first, min(p.Settings.clients()+1, changes/2))
 	}
 	at := trigger{
 		sent:  first + r.IntN(max(1, changes/2)),

@@ -41,8 +41,8 @@ type warmer struct {
 
 // limits returns the time for one write, which may have to connect first, and for all attempts on a node.
 func (w *warmer) limits() (write, total time.Duration) {
-	write = max(warmupWriteTimeout, 2*w.plan.requestTimeout)
-	return write, max(2*write, w.plan.settings.ReadyTimeout, w.plan.settings.MaxRecovery)
+	write = max(warmupWriteTimeout, 2*w.plan.System.Defaults.RequestTimeout)
+	return write, max(2*write, w.plan.Settings.ReadyTimeout, w.plan.Settings.MaxRecovery)
 }
 
 // skip replaces run for a workload without a warm-up write.
@@ -107,14 +107,14 @@ func (w *warmer) firstWrite(ctx context.Context, space string, writeTimeout, tim
 
 // findWriters finds the nodes that accept changes, if clients use no leader. Others may be read-only replicas.
 func (w *warmer) findWriters(ctx context.Context, space string) {
-	leader, err := w.plan.server.Leader(ctx, w.nodes.configs())
+	leader, err := w.plan.Server.Leader(ctx, w.nodes.configs())
 	if err != nil {
 		return
 	}
-	if leader != cluster.AnyNode && w.plan.roles.Of(leader).Serves {
+	if leader != cluster.AnyNode && w.plan.System.Roles.Of(leader).Serves {
 		return
 	}
-	accepts := make([]bool, w.plan.settings.Nodes)
+	accepts := make([]bool, w.plan.Settings.Nodes)
 	var nodes sync.WaitGroup
 	serving := w.nodes.readable()
 	for _, i := range serving {
@@ -189,7 +189,7 @@ func (w *warmer) awaitVisible(ctx context.Context, space string) {
 				}
 				return isVisible || errors.Is(err, cluster.ErrNotLeader)
 			})
-			if w.plan.traits.Sharded { // most nodes never get the key
+			if w.plan.System.Traits().Sharded { // most nodes never get the key
 				cancel()
 			}
 		})

@@ -56,7 +56,7 @@ func (r *windowRecorder) add(w history.FaultWindow) {
 func (r *windowRecorder) addRequests(id string, hits []history.RequestHit) {
 	r.rec.withHistory(func(h *history.History) {
 		if i := slices.IndexFunc(h.FaultWindows, func(w history.FaultWindow) bool { return w.ID == id }); i >= 0 {
-			h.FaultWindows[i].Requests = secret.AllFields(r.plan.redactor, hits)
+			h.FaultWindows[i].Requests = secret.AllFields(r.plan.Redactor, hits)
 		}
 	})
 }
@@ -72,7 +72,7 @@ func (r *windowRecorder) addMissed(ctx context.Context, f *scheduledFault, err e
 		return &event.StopReason{Code: event.HealUnproven, Message: unhealed.Error()}
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
-	case r.plan.isGenerated && !isStop, errors.Is(err, clients.ErrFinished), errors.Is(err, fault.ErrNodeExited), errors.As(err, &noTarget):
+	case r.plan.Policy.AllowsMissedFaults && !isStop, errors.Is(err, clients.ErrFinished), errors.Is(err, fault.ErrNodeExited), errors.As(err, &noTarget):
 		r.add(history.FaultWindow{
 			ID: r.plan.windowID(f), Fault: f.String(), Planned: r.plan.duration(f),
 			InjectStarted: history.Never, ActiveFrom: history.Never, HealStarted: history.Never, Healed: history.Never,

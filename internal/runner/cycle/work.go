@@ -46,11 +46,11 @@ type pendingInvariant struct {
 // wait for the end of the cycle, such as those that drain a queue.
 func (w *workChecker) applies() bool {
 	workload := w.load.workload
-	canCheckBeforeFinish := workload.Finish == nil || w.plan.workload.Family == history.Applications
+	canCheckBeforeFinish := workload.Finish == nil || w.plan.Workload.Family == history.Applications
 	canPause := workload.Background == nil && canCheckBeforeFinish
-	hasFaults := len(w.plan.schedule.Faults()) > 0 && w.plan.schedule.CrashPoints == 0
+	hasFaults := len(w.plan.Schedule.Faults()) > 0 && w.plan.Schedule.CrashPoints == 0
 	hasInvariants := w.audit.auditor != nil && slices.ContainsFunc(w.audit.auditor.Invariants(), holdsEventually)
-	isSurvey := w.plan.observes == profile.Operations
+	isSurvey := w.plan.Observes == profile.Operations
 	needsCheck := hasFaults || isSurvey
 	return canPause && needsCheck && hasInvariants && w.liveness.monitor != nil
 }
@@ -61,7 +61,7 @@ func (w *workChecker) awaitWarmUp(ctx context.Context) {
 	if !w.applies() {
 		return
 	}
-	s := w.plan.settings
+	s := w.plan.Settings
 	untilReady := cmp.Or(s.ReadyTimeout, defaultReadyTimeout) - time.Since(w.nodes.upSince)
 	w.awaitAll(ctx, w.pending(false), max(s.recoveryLimit(), untilReady))
 }
@@ -71,11 +71,11 @@ func (w *workChecker) await(ctx context.Context) bool {
 	if !w.applies() {
 		return true
 	}
-	if !w.plan.isSearch {
+	if !w.plan.Policy.DefersWorkChecks {
 		return w.awaitJudged(ctx)
 	}
-	// The search ends its chain for any invariant, and leaves the verdict to the final evaluation.
-	return w.awaitAll(ctx, w.pending(true), w.plan.settings.recoveryLimit())
+	// Any invariant ends the chain, and the final evaluation gives the verdict.
+	return w.awaitAll(ctx, w.pending(true), w.plan.Settings.recoveryLimit())
 }
 
 // awaitJudged is like await, but leaves out the invariants that have never held. Those may only need more load.
@@ -84,7 +84,7 @@ func (w *workChecker) awaitJudged(ctx context.Context) bool {
 		return true
 	}
 	pending := slices.DeleteFunc(w.pending(true), func(p *pendingInvariant) bool { return !p.isJudged })
-	return w.awaitAll(ctx, pending, w.plan.settings.recoveryLimit())
+	return w.awaitAll(ctx, pending, w.plan.Settings.recoveryLimit())
 }
 
 // pending returns the invariants to wait for: those that hold eventually, and are not overdue already.

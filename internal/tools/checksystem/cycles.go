@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strconv"
 
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/sys/exchange"
@@ -110,10 +109,9 @@ func (c *cycleCheck) disturbing(run func(context.Context) (string, error)) func(
 func (c *cycleCheck) mayDisturb() bool { return c.attached == nil || c.MayDisturb }
 
 // experiment returns an error only if the whole check must end.
-func (c *cycleCheck) experiment(ctx context.Context, e cycle.Experiment, observes profile.Subject) (outcome, error) {
+func (c *cycleCheck) experiment(ctx context.Context, e cycle.Experiment) (outcome, error) {
 	c.cycles++
 	ctx, exchanges := exchange.Watch(ctx)
-	c.runner.Observes = observes
 	needsDrivers := c.cycles == 1 || c.runner.Workload.Family == history.Drivers
 	e.SkipsDrivers = !needsDrivers || !c.mayDisturb() // a driver may change any data
 	o := outcome{Result: c.runner.RunExperiment(ctx, c.cycles, e), exchanges: exchanges}
@@ -128,7 +126,7 @@ func (c *cycleCheck) experiment(ctx context.Context, e cycle.Experiment, observe
 
 // mustPass runs an experiment, and adds advice to the error of one that does not pass.
 func (c *cycleCheck) mustPass(ctx context.Context, e cycle.Experiment, advice string) (outcome, error) {
-	o, err := c.experiment(ctx, e, profile.Nothing)
+	o, err := c.experiment(ctx, e)
 	if err != nil {
 		return o, err
 	}

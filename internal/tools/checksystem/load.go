@@ -62,7 +62,7 @@ func (c *cycleCheck) runQuiet(ctx context.Context) (_ string, err error) {
 	if i := slices.IndexFunc(workloads, func(k load.Kind) bool { return k.Family == history.Applications }); i >= 0 && len(s.Operations) > 0 {
 		c.runner.Workload = workloads[i]
 	}
-	c.quiet, err = c.experiment(ctx, cycle.Experiment{Operations: triesPerOperation * max(2, len(s.Operations))}, profile.StepsAndLinks)
+	c.quiet, err = c.experiment(ctx, cycle.Experiment{Operations: triesPerOperation * max(2, len(s.Operations)), Observes: profile.StepsAndLinks})
 	return "", err
 }
 

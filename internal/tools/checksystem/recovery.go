@@ -11,7 +11,6 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/metrics/owed"
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
@@ -72,7 +71,7 @@ func (c *cycleCheck) checkFailover(ctx context.Context) (string, error) {
 	if c.attached != nil || c.Guarantees.ManualFailover || len(victims) == 0 {
 		return "", nil
 	}
-	o, err := c.experiment(ctx, cycle.Experiment{Kills: victims, NeedsFailover: true}, profile.Nothing)
+	o, err := c.experiment(ctx, cycle.Experiment{Kills: victims, NeedsFailover: true})
 	if err == nil {
 		err = o.failoverErr()
 	}

@@ -16,6 +16,7 @@ import (
 	"chaosctl/internal/runner/crashplan"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/schedule"
+	"chaosctl/internal/sys/diskcalls"
 	"chaosctl/internal/sys/durable"
 	"chaosctl/internal/sys/simdisk"
 	"chaosctl/metrics"
@@ -59,7 +60,7 @@ func RunCycle(ctx context.Context, plan *runner.Plan, r *cycle.Runner, number in
 	if plan.Search != nil {
 		c.without = plan.Search.Without
 	}
-	if isReplay := plan.Repeat != nil || r.Patient; plan.Sweep == nil && !isReplay {
+	if isReplay := plan.Repeat != nil || r.Policy.StopsAtKnownFailure; plan.Sweep == nil && !isReplay {
 		c.known = knownFailures{entries: plan.Known, runner: &own, cycle: number}
 	}
 	if c.checksAll() { // the workload follows the schedule's text, and must be the same for each use of a stored recording
@@ -128,7 +129,9 @@ func (c *crashCycle) run(ctx context.Context, r *cycle.Runner, number int) (err 
 	}
 	err = c.runOnDrive(ctx, r, number, stored)
 	if c.mayRecordOtherwise(ctx, r, err) { // on the drive, the filter only names the rare operations
-		return c.runOnDrive(ctx, r.WithoutFilter(), number, stored)
+		unfiltered := *r
+		unfiltered.Control.Filter = diskcalls.WithoutFilter
+		return c.runOnDrive(ctx, &unfiltered, number, stored)
 	}
 	return err
 }
@@ -137,8 +140,7 @@ func (c *crashCycle) run(ctx context.Context, r *cycle.Runner, number int) (err 
 // more time on a node that only seems to wait for its peers.
 func (c *crashCycle) mayRecordOtherwise(ctx context.Context, r *cycle.Runner, err error) bool {
 	_, hasGap := errors.AsType[*cycle.GapError](err)
-	isSearch := r.Generated && !r.Patient
-	mayAwaitPeers := isSearch && c.hasPeers && !c.hasStarted && !c.hasExited
+	mayAwaitPeers := r.Policy.EndsEarly && c.hasPeers && !c.hasStarted && !c.hasExited
 	return hasGap || err != nil && c.checked == 0 && ctx.Err() == nil && !mayAwaitPeers
 }
 
