@@ -2,7 +2,6 @@ package chaos
 
 import (
 	"context"
-	"time"
 
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/campaign"
@@ -10,71 +9,14 @@ import (
 	"chaosctl/runner/event"
 )
 
-// Campaign holds the settings of a campaign, as the flags of chaosctl run do. Zero values select the defaults of the system, or else
-// those of the flags.
-type Campaign struct {
-	System      string            // a name of the registry, or the path of a file that describes a service
-	Program     string            // of the system; by default the one next to this executable, or in the PATH
-	NextProgram string            // to which the fault upgrade changes
-	Set         map[string]string // settings of the system by name, such as the vars of a description
-	Faults      []string          // faults or schedules, such as "pause(for=1s) then kill", "all" or "none"; by default the search
-	FaultFiles  []string          // paths of files that describe more faults
-	Workload    string
-	Lab         string
-	Guarantees  []string // words such as "durable", or "none"; by default those of the system
-	Plugins     []string // folders with plug-in programs, which come before those in the PATH
-	Isolation   string   // that the workload append checks, such as "snapshot-isolation"; by default "serializable"
-
-	Cycles   int           // per fault, or of all faults with a time limit
-	For      time.Duration // time limit
-	Parallel int           // cycles at a time
-	Reuse    int           // cycles on one cluster, each with keys of its own; by default 1
-	Seed     string        // up to 16 hex digits; by default random
-
-	Nodes       int
-	Quorum      int     // copies of an acknowledged write; by default a majority
-	Writes      int     // operations per cycle
-	Concurrency int     // clients
-	Rate        float64 // operations per second; by default each client waits for its answer
-	ProbeRate   float64 // writes per second and node that keep clients active beyond the planned ones
-
-	Threshold     float64       // least convergence bound that passes
-	QuorumTimeout time.Duration // how long a write waits for its quorum
-	SettleTimeout time.Duration // how long nodes may take to agree
-	MaxRecovery   time.Duration // how long the recovery from a fault may take
-
-	FailFast bool
-	StopWhen string   // a sequential test, such as "loss<0.005@0.95"
-	Gates    []string // limits for times, such as "failover_p95<2s"
-	SeedLoss bool     // first check that the checkers find a lost write
-	KeepData bool     // keep the data of a failure even if the service has secrets
-
-	Known   []string // paths of files with known failures, besides those of the description
-	Without []string // kinds of faults that the search leaves out
-
-	Workers       int           // on this host; without Engine they need package natsengine, or an installed chaosctl
-	Engine        string        // the URL of NATS servers whose workers run the cycles, such as "tls://ci@nats.example.com:4222"
-	EngineCA      string        // the path of the certificate authorities for Engine; by default those of this host
-	EngineCert    string        // the path of a client certificate
-	EngineKey     string        // the path of its key
-	EngineCreds   string        // the path of a credentials file of NATS
-	WorkerTimeout time.Duration // how long the campaign waits without a worker or an engine
-
-	Confirmed bool // allows the first campaign on a service that runs already, as --yes does
-
-	Hosts      []string      // that run the nodes, as ssh names them; by default a sandbox runs them
-	SSHConfig  string        // a file that replaces ~/.ssh/config
-	SSHKeys    []string      // files with private keys
-	KnownHosts string        // a file that replaces ~/.ssh/known_hosts
-	Lease      time.Duration // within which a host heals after the last contact
-	HostDir    string        // on each host, for programs, journals and the data of nodes
-
-	Out string // holds the folders of campaigns; by default "runs"
-	ID  string // names the campaign and its folder; by default its time and seed
-
-	// Explicit names settings by their flags, such as "max-recovery". Their zero value is meant, and selects no default.
-	Explicit []string
-}
+// Campaign holds the settings of a campaign. Its fields are the flags of chaosctl run, such as System, Faults, Cycles and FailFast:
+//
+//	chaos.Campaign{System: "etcd", Faults: []string{"kill(node=primary)"}, Cycles: 2}
+//
+// Zero values select the defaults of the system, or else those of the flags. [campaign.Request] documents each field:
+//
+//	go doc campaign.Request
+type Campaign campaign.Request
 
 // Plan is a campaign whose defaults are applied, and whose settings are parsed and checked.
 type Plan struct{ plan *campaign.Plan }
