@@ -79,9 +79,6 @@ linters:
       # Errors of cleanup in tests do not matter.
       - path: _test\.go
         linters: [errcheck]
-      # These tests use the package as released programs do, in which Link was no alias.
-      - path: ^faults/\w+_test\.go
-        text: faults.Link struct literal uses unkeyed fields
 
 formatters:
   enable:

@@ -2,8 +2,6 @@
 package faults
 
 import (
-	"slices"
-
 	"chaosctl/faults/fault"
 	"chaosctl/faults/internal/clock"
 	"chaosctl/faults/internal/crashat"
@@ -14,12 +12,9 @@ import (
 	"chaosctl/faults/internal/resource"
 )
 
-// Kind is one kind of fault.
-type Kind = fault.Kind
-
 // Builtin returns the built-in kinds of faults, sorted by name.
-func Builtin() []Kind {
-	return []Kind{
+func Builtin() []fault.Kind {
+	return []fault.Kind{
 		network.Bandwidth(),
 		clock.Skew(),
 		disk.Corrupt(),
@@ -58,14 +53,4 @@ func Builtin() []Kind {
 		process.AtRequest(process.Stop()),
 		process.Upgrade(),
 	}
-}
-
-// Names returns every name that Parse accepts, aliases included, sorted.
-func Names() []string {
-	var names []string
-	for _, k := range Builtin() {
-		names = append(append(names, k.Spec.Name), k.Spec.Aliases...)
-	}
-	slices.Sort(names)
-	return names
 }

@@ -23,15 +23,3 @@ func TestBuiltinsAreValidAndStateTheirNeeds(t *testing.T) {
 		diff(t, needs[k.Spec.Name], k.Spec.Needs.System)
 	}
 }
-
-func TestFaultsOfAScheduleKeepTheirTexts(t *testing.T) {
-	s, err := faults.ParseSchedule("pause(for=1000ms) then at once drop_random_acks with(writes=5)")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for i, want := range []string{"pause(for=1000ms)", "drop_random_acks"} {
-		if text, err := s.Faults()[i].MarshalText(); err != nil || string(text) != want || s.Faults()[i] != parse(t, want) {
-			t.Errorf("got %s, %v, want %s", text, err, want)
-		}
-	}
-}

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"testing"
 
-	"chaosctl/faults"
+	"chaosctl/faults/fault"
 )
 
 // maxCalls bounds the number of calls that are tested, because polling makes any number of them.
@@ -19,7 +19,7 @@ func (s suite) forEachCall(t *testing.T, check func(t *testing.T, call int) (int
 		intercepted := false
 		t.Run(fmt.Sprintf("call %d", call), func(t *testing.T) { intercepted = check(t, call) })
 		if !intercepted {
-			if _, isPrepared := s.fault.(faults.Preparer); call == 1 && !isPrepared {
+			if _, isPrepared := s.fault.Injector.(fault.Preparer); call == 1 && !isPrepared {
 				t.Error("the fault did not use its target")
 			}
 			return
@@ -63,7 +63,7 @@ func (s suite) interceptInject(
 	injection, err := s.fault.Inject(ctx, calls.wrap(target))
 	name := calls.interceptedCall()
 	calls.set(0, nil)
-	var unhealed *faults.UnhealedError
+	var unhealed *fault.UnhealedError
 	switch {
 	case err == nil:
 		checkHealthy(t, probe, killedNodes(checkedHeal(t, injection)))
@@ -90,7 +90,7 @@ func (s suite) healErrorAtEachCall(t *testing.T) {
 		name := calls.interceptedCall()
 		calls.set(0, nil)
 		if err != nil {
-			var unhealed *faults.UnhealedError
+			var unhealed *fault.UnhealedError
 			if !errors.As(err, &unhealed) || !errors.Is(err, errIntercepted) {
 				t.Errorf("failure at %q: heal returned %v, want an *UnhealedError that wraps %v", name, err, errIntercepted)
 			}

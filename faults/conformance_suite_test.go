@@ -13,7 +13,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"chaosctl/faults"
+	"chaosctl/faults/fault"
 	"chaosctl/metrics/history"
 )
 
@@ -24,13 +24,13 @@ type probeFunc func(ctx context.Context, dead []int) error
 
 // newTargetFunc starts a cluster of at least three nodes with requests in flight. It stops the cluster in
 // a cleanup function of the test.
-type newTargetFunc func(tb testing.TB) (faults.Target, probeFunc)
+type newTargetFunc func(tb testing.TB) (fault.Target, probeFunc)
 
 // checkConformance checks that a fault takes effect, proves it and heals from every state, and that a failed or
 // cancelled injection leaves nothing behind. Most checks start a new cluster.
 func checkConformance(t *testing.T, text string, newTarget newTargetFunc) {
 	t.Helper()
-	s := suite{fault: parse(t, text).Injector, newTarget: newTarget}
+	s := suite{fault: parse(t, text), newTarget: newTarget}
 	t.Run("spec", s.checkSpec)
 	t.Run("string", s.checkString)
 	t.Run("preflight", s.checkPreflight)
@@ -46,15 +46,15 @@ func checkConformance(t *testing.T, text string, newTarget newTargetFunc) {
 }
 
 type suite struct {
-	fault     faults.Injector
+	fault     fault.Fault
 	newTarget newTargetFunc
 }
 
 // start starts a cluster that is prepared for the fault.
-func (s suite) start(t *testing.T) (suite, faults.Target, probeFunc) {
+func (s suite) start(t *testing.T) (suite, fault.Target, probeFunc) {
 	t.Helper()
 	target, probe := s.newTarget(t)
-	setup := faults.Setup{Network: target.Network, Shared: &faults.Shared{}, Cleanup: func(step func(context.Context) error) {
+	setup := fault.Setup{Network: target.Network, Shared: &fault.Shared{}, Cleanup: func(step func(context.Context) error) {
 		t.Cleanup(func() {
 			if err := step(context.WithoutCancel(t.Context())); err != nil {
 				t.Errorf("cleanup: %v", err)
@@ -63,27 +63,27 @@ func (s suite) start(t *testing.T) (suite, faults.Target, probeFunc) {
 	}}
 	changes := make([][]func(*exec.Cmd) error, len(target.Nodes))
 	for i := range target.Nodes {
-		setup.Nodes = append(setup.Nodes, faults.NodeSetup{
+		setup.Nodes = append(setup.Nodes, fault.NodeSetup{
 			Dir: target.Dirs[i], WrapCommand: func(change func(*exec.Cmd) error) { changes[i] = append(changes[i], change) },
 		})
 	}
-	prepared, err := faults.Fault{Injector: s.fault}.Prepare(t.Context(), setup)
+	prepared, err := s.fault.Prepare(t.Context(), setup)
 	if err != nil {
 		t.Fatalf("prepare: %v", err)
 	}
-	if _, ok := s.fault.(faults.Preparer); ok {
+	if _, ok := s.fault.Injector.(fault.Preparer); ok {
 		for i, process := range target.Nodes {
 			if n, ok := process.(*node); ok {
 				n.restart(t, changes[i]...)
 			}
 		}
 	}
-	s.fault = prepared.Injector
+	s.fault = prepared
 	return s, target, probe
 }
 
 // inject injects the fault and checks the evidence before the heal.
-func (s suite) inject(t *testing.T, target faults.Target) faults.Injection {
+func (s suite) inject(t *testing.T, target fault.Target) fault.Injection {
 	t.Helper()
 	before := target.Elapsed()
 	injection, err := s.fault.Inject(t.Context(), target)
@@ -109,7 +109,7 @@ func (s suite) inject(t *testing.T, target faults.Target) faults.Injection {
 }
 
 // checkedHeal heals the fault, checks the evidence and returns it.
-func checkedHeal(t *testing.T, injection faults.Injection) history.FaultWindow {
+func checkedHeal(t *testing.T, injection fault.Injection) history.FaultWindow {
 	t.Helper()
 	if err := injection.Heal(t.Context()); err != nil {
 		t.Fatalf("heal: %v", err)

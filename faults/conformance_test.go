@@ -6,12 +6,12 @@ import (
 	"syscall"
 	"testing"
 
-	"chaosctl/faults"
+	"chaosctl/faults/fault"
 	"chaosctl/test/needs"
 )
 
 func TestConformanceInMemory(t *testing.T) {
-	texts := append(slices.DeleteFunc(faults.Names(), func(name string) bool { return needsProcesses(name) || needsSandbox(name) }),
+	texts := append(slices.DeleteFunc(builtinNames(), func(name string) bool { return needsProcesses(name) || needsSandbox(name) }),
 		"flapping(nodes=minority,interval=1ms)",
 		"kill(node=1)",
 		"delay_requests(node=any,direction=out)",
@@ -33,7 +33,7 @@ func TestConformanceInMemory(t *testing.T) {
 	)
 	for _, text := range texts {
 		t.Run(text, func(t *testing.T) {
-			checkConformance(t, text, func(tb testing.TB) (faults.Target, probeFunc) {
+			checkConformance(t, text, func(tb testing.TB) (fault.Target, probeFunc) {
 				c := newFakeCluster(3, 5)
 				target := c.Target()
 				target.Dirs = dataDirs(tb, 3)

@@ -9,12 +9,14 @@ import (
 	"testing"
 
 	"chaosctl/faults"
+	"chaosctl/faults/fault"
+	"chaosctl/internal/runner/schedule"
 	"chaosctl/metrics/history"
 )
 
 // onAwaitAcked calls a function instead of waiting for acknowledgements.
 type onAwaitAcked struct {
-	faults.Requests
+	fault.Requests
 	do func(n int)
 }
 
@@ -101,13 +103,13 @@ func TestScheduleMustNotLoseEveryCopy(t *testing.T) {
 		"lose_disk then at once kill then at once lose_disk": 3,
 	}
 	for text, least := range tests {
-		schedule, err := faults.ParseSchedule(text)
+		parsed, err := schedule.Parse(faults.Builtin(), text)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for quorum := 1; quorum <= 5; quorum++ {
-			var bad *faults.ScheduleError
-			if err := schedule.CheckQuorum(quorum); errors.As(err, &bad) != (quorum < least) {
+			var bad *fault.ScheduleError
+			if err := parsed.CheckQuorum(quorum); errors.As(err, &bad) != (quorum < least) {
 				t.Errorf("%s with a quorum of %d: %v", text, quorum, err)
 			}
 		}

@@ -13,7 +13,8 @@ import (
 	"syscall"
 	"time"
 
-	"chaosctl/faults"
+	"chaosctl/cluster/lab"
+	"chaosctl/faults/fault"
 )
 
 // fakeCluster is an in-memory cluster of processes that react to signals, links that can be cut, and a
@@ -42,9 +43,9 @@ func newFakeCluster(nodes, unanswered int) *fakeCluster {
 }
 
 // Target returns the target for faults. Its random stream always starts with the same seed.
-func (c *fakeCluster) Target() faults.Target {
+func (c *fakeCluster) Target() fault.Target {
 	start := time.Now()
-	t := faults.Target{
+	t := fault.Target{
 		Network: network{c}, Requests: requests{c}, Rand: rand.New(rand.NewPCG(1, 2)), Quorum: 2,
 		Elapsed: func() time.Duration { return time.Since(start) },
 		Replace: func(context.Context, int) error { return nil },
@@ -74,7 +75,7 @@ func (c *fakeCluster) Probe(ctx context.Context, dead []int) error {
 	}
 	for from := range c.processes {
 		for to := range c.processes {
-			if from != to && c.running(from) && c.running(to) && !c.deliver(faults.Link{From: from, To: to}) {
+			if from != to && c.running(from) && c.running(to) && !c.deliver(lab.Link{From: from, To: to}) {
 				errs = append(errs, fmt.Errorf("node %d does not reach node %d", from, to))
 			}
 		}
@@ -86,7 +87,7 @@ func (c *fakeCluster) running(node int) bool {
 	return !c.processes[node].dead && !c.processes[node].stopped
 }
 
-func (c *fakeCluster) deliver(l faults.Link) bool {
+func (c *fakeCluster) deliver(l lab.Link) bool {
 	for active := range maps.Keys(c.cuts) {
 		if slices.Contains(active.links, l) {
 			c.dropped[fmt.Sprint(active.links)]++
@@ -148,7 +149,7 @@ func (p *process) ThreadStates() ([]byte, error) {
 
 type network struct{ cluster *fakeCluster }
 
-func (n network) Cut(ctx context.Context, links []faults.Link) (faults.Impairment, error) {
+func (n network) Cut(ctx context.Context, links []lab.Link) (lab.Impairment, error) {
 	n.cluster.mu.Lock()
 	defer n.cluster.mu.Unlock()
 	if err := ctx.Err(); err != nil {
@@ -160,12 +161,12 @@ func (n network) Cut(ctx context.Context, links []faults.Link) (faults.Impairmen
 }
 
 // Lose drops every packet, since a probe sends only one.
-func (n network) Lose(ctx context.Context, links []faults.Link, _ float64) (faults.Impairment, error) {
+func (n network) Lose(ctx context.Context, links []lab.Link, _ float64) (lab.Impairment, error) {
 	return n.Cut(ctx, links)
 }
 
 // Delay drops packets, since a probe does not wait.
-func (n network) Delay(ctx context.Context, links []faults.Link, _, _ time.Duration) (faults.Impairment, error) {
+func (n network) Delay(ctx context.Context, links []lab.Link, _, _ time.Duration) (lab.Impairment, error) {
 	return n.Cut(ctx, links)
 }
 
@@ -181,7 +182,7 @@ func (n network) Intercept(_ context.Context, node int, handle interceptFunc) (f
 
 type cut struct {
 	cluster *fakeCluster
-	links   []faults.Link
+	links   []lab.Link
 }
 
 func (c *cut) Packets(ctx context.Context) (uint64, error) {

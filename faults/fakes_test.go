@@ -7,7 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"chaosctl/faults"
+	"chaosctl/cluster/lab"
+	"chaosctl/faults/fault"
 )
 
 var errFake = errors.New("fake error")
@@ -21,7 +22,7 @@ func cancellable(t *testing.T) (context.Context, context.CancelFunc) {
 
 // fixedStates is a process that always shows the same thread states.
 type fixedStates struct {
-	faults.Process
+	lab.Process
 	states string
 }
 
@@ -29,14 +30,14 @@ func (p fixedStates) ThreadStates() ([]byte, error) { return []byte(p.states), n
 
 // statesFunc is a process with a function for its thread states.
 type statesFunc struct {
-	faults.Process
+	lab.Process
 	states func() ([]byte, error)
 }
 
 func (p statesFunc) ThreadStates() ([]byte, error) { return p.states() }
 
 // unkillable is a process that ignores SIGKILL.
-type unkillable struct{ faults.Process }
+type unkillable struct{ lab.Process }
 
 func (p unkillable) Signal(sig syscall.Signal) error {
 	if sig == syscall.SIGKILL {
@@ -47,7 +48,7 @@ func (p unkillable) Signal(sig syscall.Signal) error {
 
 // failingSignal is a process that fails to send one signal while fails is true.
 type failingSignal struct {
-	faults.Process
+	lab.Process
 	signal syscall.Signal
 	fails  *bool
 }
@@ -61,7 +62,7 @@ func (p failingSignal) Signal(sig syscall.Signal) error {
 
 // onSignal is a process that calls a function after each signal.
 type onSignal struct {
-	faults.Process
+	lab.Process
 	do func(syscall.Signal)
 }
 
@@ -73,7 +74,7 @@ func (p onSignal) Signal(sig syscall.Signal) error {
 
 // onDrain calls a function before requests are drained.
 type onDrain struct {
-	faults.Requests
+	fault.Requests
 	do func()
 }
 
@@ -84,7 +85,7 @@ func (r onDrain) Drain(ctx context.Context) (int, error) {
 
 // fakeCut is a network and its only cut.
 type fakeCut struct {
-	links         []faults.Link // of the last call
+	links         []lab.Link // of the last call
 	probability   float64
 	delay, jitter time.Duration
 	cutErr        error
@@ -93,17 +94,17 @@ type fakeCut struct {
 	healErrs      []error  // results of successive calls of Heal; nil after these
 }
 
-func (c *fakeCut) Cut(_ context.Context, links []faults.Link) (faults.Impairment, error) {
+func (c *fakeCut) Cut(_ context.Context, links []lab.Link) (lab.Impairment, error) {
 	c.links = links
 	return c, c.cutErr
 }
 
-func (c *fakeCut) Lose(ctx context.Context, links []faults.Link, probability float64) (faults.Impairment, error) {
+func (c *fakeCut) Lose(ctx context.Context, links []lab.Link, probability float64) (lab.Impairment, error) {
 	c.probability = probability
 	return c.Cut(ctx, links)
 }
 
-func (c *fakeCut) Delay(ctx context.Context, links []faults.Link, delay, jitter time.Duration) (faults.Impairment, error) {
+func (c *fakeCut) Delay(ctx context.Context, links []lab.Link, delay, jitter time.Duration) (lab.Impairment, error) {
 	c.delay, c.jitter = delay, jitter
 	return c.Cut(ctx, links)
 }

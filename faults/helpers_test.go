@@ -4,23 +4,25 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
 	"chaosctl/faults"
+	"chaosctl/faults/fault"
 )
 
-func parse(t *testing.T, text string) faults.Fault {
+func parse(t *testing.T, text string) fault.Fault {
 	t.Helper()
-	fault, err := faults.Parse(text)
+	f, err := fault.Parse(faults.Builtin(), text)
 	if err != nil {
 		t.Fatalf("parse %q: %v", text, err)
 	}
-	return fault
+	return f
 }
 
-func inject(t *testing.T, text string, target faults.Target) faults.Injection {
+func inject(t *testing.T, text string, target fault.Target) fault.Injection {
 	t.Helper()
 	injection, err := parse(t, text).Inject(t.Context(), target)
 	if err != nil {
@@ -52,7 +54,7 @@ func writeFile(tb testing.TB, path, content string) {
 	}
 }
 
-func heal(t *testing.T, injection faults.Injection) {
+func heal(t *testing.T, injection fault.Injection) {
 	t.Helper()
 	if err := injection.Heal(t.Context()); err != nil {
 		t.Fatalf("heal: %v", err)
@@ -64,4 +66,14 @@ func diff[T any](t *testing.T, want, got T) {
 	if d := cmp.Diff(want, got); d != "" {
 		t.Errorf("(-want +got):\n%s", d)
 	}
+}
+
+// builtinNames returns the names and aliases of the built-in faults, sorted.
+func builtinNames() []string {
+	var names []string
+	for _, k := range faults.Builtin() {
+		names = append(append(names, k.Spec.Name), k.Spec.Aliases...)
+	}
+	slices.Sort(names)
+	return names
 }

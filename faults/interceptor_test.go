@@ -7,7 +7,8 @@ import (
 	"syscall"
 	"time"
 
-	"chaosctl/faults"
+	"chaosctl/cluster/lab"
+	"chaosctl/faults/fault"
 )
 
 var errIntercepted = errors.New("failed on purpose")
@@ -47,7 +48,7 @@ func (i *interceptor) set(n int, do func() error) {
 }
 
 // wrap returns a target whose calls pass through the interceptor.
-func (i *interceptor) wrap(t faults.Target) faults.Target {
+func (i *interceptor) wrap(t fault.Target) fault.Target {
 	wrapped := t
 	wrapped.Nodes = nil
 	for _, p := range t.Nodes {
@@ -61,7 +62,7 @@ func (i *interceptor) wrap(t faults.Target) faults.Target {
 }
 
 type interceptedProcess struct {
-	faults.Process
+	lab.Process
 	calls *interceptor
 }
 
@@ -87,23 +88,23 @@ func (p interceptedProcess) ThreadStates() ([]byte, error) {
 }
 
 type interceptedNetwork struct {
-	network faults.Network
+	network lab.Network
 	calls   *interceptor
 }
 
-func (n interceptedNetwork) Cut(ctx context.Context, links []faults.Link) (faults.Impairment, error) {
-	return n.impair(func() (faults.Impairment, error) { return n.network.Cut(ctx, links) })
+func (n interceptedNetwork) Cut(ctx context.Context, links []lab.Link) (lab.Impairment, error) {
+	return n.impair(func() (lab.Impairment, error) { return n.network.Cut(ctx, links) })
 }
 
-func (n interceptedNetwork) Lose(ctx context.Context, links []faults.Link, probability float64) (faults.Impairment, error) {
-	return n.impair(func() (faults.Impairment, error) { return n.network.Lose(ctx, links, probability) })
+func (n interceptedNetwork) Lose(ctx context.Context, links []lab.Link, probability float64) (lab.Impairment, error) {
+	return n.impair(func() (lab.Impairment, error) { return n.network.Lose(ctx, links, probability) })
 }
 
-func (n interceptedNetwork) Delay(ctx context.Context, links []faults.Link, delay, jitter time.Duration) (faults.Impairment, error) {
-	return n.impair(func() (faults.Impairment, error) { return n.network.Delay(ctx, links, delay, jitter) })
+func (n interceptedNetwork) Delay(ctx context.Context, links []lab.Link, delay, jitter time.Duration) (lab.Impairment, error) {
+	return n.impair(func() (lab.Impairment, error) { return n.network.Delay(ctx, links, delay, jitter) })
 }
 
-func (n interceptedNetwork) impair(start func() (faults.Impairment, error)) (faults.Impairment, error) {
+func (n interceptedNetwork) impair(start func() (lab.Impairment, error)) (lab.Impairment, error) {
 	if err := n.calls.call("change links"); err != nil {
 		return nil, err
 	}
@@ -122,7 +123,7 @@ func (n interceptedNetwork) Intercept(ctx context.Context, node int, handle inte
 }
 
 type interceptedImpairment struct {
-	impairment faults.Impairment
+	impairment lab.Impairment
 	calls      *interceptor
 }
 
@@ -141,7 +142,7 @@ func (c interceptedImpairment) Heal(ctx context.Context) error {
 }
 
 type interceptedRequests struct {
-	requests faults.Requests
+	requests fault.Requests
 	calls    *interceptor
 }
 

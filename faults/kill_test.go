@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"chaosctl/faults"
+	"chaosctl/faults/fault"
 )
 
 const exactKill = "kill_primary_mid_write(exact=true)"
@@ -42,7 +42,7 @@ func TestKillOfAnIdlePrimary(t *testing.T) {
 func TestExactKillNeedsAnUnansweredRequest(t *testing.T) {
 	c := newFakeCluster(3, 0)
 	_, err := parse(t, exactKill).Inject(t.Context(), c.Target())
-	var noTarget *faults.NoTargetError
+	var noTarget *fault.NoTargetError
 	if !errors.As(err, &noTarget) {
 		t.Fatalf("got %v, want a *NoTargetError", err)
 	}
@@ -71,8 +71,8 @@ func TestKillOfADeadPrimary(t *testing.T) {
 		if err := target.Nodes[0].Signal(syscall.SIGKILL); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := parse(t, text).Inject(t.Context(), target); !errors.Is(err, faults.ErrNodeExited) {
-			t.Errorf("%s: got %v, want %v", text, err, faults.ErrNodeExited)
+		if _, err := parse(t, text).Inject(t.Context(), target); !errors.Is(err, fault.ErrNodeExited) {
+			t.Errorf("%s: got %v, want %v", text, err, fault.ErrNodeExited)
 		}
 	}
 }
@@ -82,8 +82,8 @@ func TestKillOfAZombie(t *testing.T) {
 	target := newFakeCluster(3, 7).Target()
 	target.Nodes[0] = fixedStates{target.Nodes[0], "Z"}
 	_, err := parse(t, "kill_primary_mid_write").Inject(t.Context(), target)
-	if !errors.Is(err, faults.ErrNodeExited) {
-		t.Errorf("got %v, want %v", err, faults.ErrNodeExited)
+	if !errors.Is(err, fault.ErrNodeExited) {
+		t.Errorf("got %v, want %v", err, fault.ErrNodeExited)
 	}
 }
 
@@ -94,7 +94,7 @@ func TestKillOfAnUnkillableNode(t *testing.T) {
 			target.Nodes[0] = unkillable{target.Nodes[0]}
 			started := time.Now()
 			_, err := parse(t, text).Inject(t.Context(), target)
-			var unhealed *faults.UnhealedError
+			var unhealed *fault.UnhealedError
 			if !errors.As(err, &unhealed) {
 				t.Fatalf("%s: got %v, want an *UnhealedError", text, err)
 			}
@@ -124,7 +124,7 @@ func TestKillIgnoresCancelAfterTheSignal(t *testing.T) {
 
 func TestKillWithoutTarget(t *testing.T) {
 	complete := newFakeCluster(3, 7).Target()
-	for name, target := range map[string]faults.Target{
+	for name, target := range map[string]fault.Target{
 		"no nodes":    {Requests: complete.Requests},
 		"no requests": {Nodes: complete.Nodes},
 	} {

@@ -8,21 +8,22 @@ import (
 	"testing"
 	"time"
 
-	"chaosctl/faults"
+	"chaosctl/cluster/lab"
+	"chaosctl/faults/fault"
 )
 
 func TestLinksOfNodePairs(t *testing.T) {
 	tests := map[string]struct {
-		links []faults.Link
+		links []lab.Link
 		nodes []int
 	}{
-		"one_way_partition(from=0)":                 {[]faults.Link{{0, 1}, {0, 2}}, []int{0}},
-		"one_way_partition(from=all,to=primary)":    {[]faults.Link{{1, 0}, {2, 0}}, []int{0, 1, 2}},
-		"one_way_partition(from=2,to=1)":            {[]faults.Link{{2, 1}}, []int{2}},
-		"latency(nodes=1)":                          {[]faults.Link{{0, 1}, {1, 0}, {1, 2}, {2, 1}}, []int{1}},
-		"latency(nodes=0,peers=2)":                  {[]faults.Link{{0, 2}, {2, 0}}, []int{0}},
-		"packet_loss(nodes=all)":                    {[]faults.Link{{0, 1}, {0, 2}, {1, 0}, {1, 2}, {2, 0}, {2, 1}}, []int{0, 1, 2}},
-		"packet_loss(nodes=0+1,peers=0+1,for=10ms)": {[]faults.Link{{0, 1}, {1, 0}}, []int{0, 1}},
+		"one_way_partition(from=0)":                 {[]lab.Link{{From: 0, To: 1}, {From: 0, To: 2}}, []int{0}},
+		"one_way_partition(from=all,to=primary)":    {[]lab.Link{{From: 1, To: 0}, {From: 2, To: 0}}, []int{0, 1, 2}},
+		"one_way_partition(from=2,to=1)":            {[]lab.Link{{From: 2, To: 1}}, []int{2}},
+		"latency(nodes=1)":                          {[]lab.Link{{From: 0, To: 1}, {From: 1, To: 0}, {From: 1, To: 2}, {From: 2, To: 1}}, []int{1}},
+		"latency(nodes=0,peers=2)":                  {[]lab.Link{{From: 0, To: 2}, {From: 2, To: 0}}, []int{0}},
+		"packet_loss(nodes=all)":                    {[]lab.Link{{From: 0, To: 1}, {From: 0, To: 2}, {From: 1, To: 0}, {From: 1, To: 2}, {From: 2, To: 0}, {From: 2, To: 1}}, []int{0, 1, 2}},
+		"packet_loss(nodes=0+1,peers=0+1,for=10ms)": {[]lab.Link{{From: 0, To: 1}, {From: 1, To: 0}}, []int{0, 1}},
 	}
 	for text, test := range tests {
 		t.Run(text, func(t *testing.T) {
@@ -31,7 +32,7 @@ func TestLinksOfNodePairs(t *testing.T) {
 			target.Network = network
 			injection := inject(t, text, target)
 			heal(t, injection)
-			slices.SortFunc(network.links, func(a, b faults.Link) int {
+			slices.SortFunc(network.links, func(a, b lab.Link) int {
 				return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.To, b.To))
 			})
 			diff(t, test.links, network.links)
@@ -57,7 +58,7 @@ func TestRandomPeerDiffers(t *testing.T) {
 func TestPrimaryToItself(t *testing.T) {
 	target := newFakeCluster(3, 0).Target()
 	_, err := parse(t, "one_way_partition(from=primary,to=0)").Inject(t.Context(), target)
-	var noTarget *faults.NoTargetError
+	var noTarget *fault.NoTargetError
 	if !errors.As(err, &noTarget) {
 		t.Errorf("got %v, want a *NoTargetError", err)
 	}

@@ -8,18 +8,16 @@ import (
 	"testing"
 
 	"chaosctl/faults"
+	"chaosctl/faults/fault"
 )
 
 func TestBuiltinIsSortedAndNamesAreUnique(t *testing.T) {
-	var kinds, all []string
+	var kinds []string
 	for _, k := range faults.Builtin() {
 		kinds = append(kinds, k.Spec.Name)
-		all = append(all, k.Spec.Name)
-		all = append(all, k.Spec.Aliases...)
 	}
 	diff(t, slices.Sorted(slices.Values(kinds)), kinds)
-	slices.Sort(all)
-	diff(t, all, faults.Names())
+	all := builtinNames()
 	diff(t, slices.Compact(slices.Clone(all)), all)
 }
 
@@ -69,10 +67,10 @@ func TestCheckNodes(t *testing.T) {
 	}
 	for text, test := range tests {
 		t.Run(text, func(t *testing.T) {
-			fault := parse(t, text)
+			f := parse(t, text)
 			for nodes := 1; nodes <= test.max; nodes++ {
-				err := fault.CheckNodes(nodes)
-				var bad *faults.ParameterError
+				err := f.CheckNodes(nodes)
+				var bad *fault.ParameterError
 				switch {
 				case nodes >= test.min && err != nil:
 					t.Errorf("%d nodes: %v", nodes, err)

@@ -1,20 +1,22 @@
 package faults_test
 
 import (
-	"fmt"
 	"os"
 	"testing"
 
 	"go.uber.org/goleak"
 
-	"chaosctl/faults"
+	"chaosctl/faults/fault"
+	"chaosctl/internal/sys/child"
+	"chaosctl/internal/sys/simdisk"
+	"chaosctl/internal/sys/tracer"
 )
 
-// TestMain runs the test binary as a node if nodeEnv is set, and as the program that starts a node with filtered system calls.
+// TestMain runs the test binary as a node if nodeEnv is set, and as the helper programs of faults.
 func TestMain(m *testing.M) {
-	if len(os.Args) > 3 && os.Args[1] == faults.FilterCommand {
-		fmt.Fprintln(os.Stderr, faults.ExecFiltered(os.Args[3:]))
-		os.Exit(1)
+	programs := append(tracer.Programs(), fault.FilterProgram(), simdisk.Program())
+	if status, isChild := child.Dispatch(programs, os.Args, os.Stdin, os.Stdout, os.Stderr); isChild {
+		os.Exit(status)
 	}
 	if os.Getenv(nodeEnv) != "" {
 		os.Exit(runNode())

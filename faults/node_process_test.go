@@ -20,7 +20,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/faults"
+	"chaosctl/faults/fault"
 )
 
 // nodeEnv makes the test binary a node: an idle server with several threads.
@@ -77,7 +77,7 @@ func writeAndSync(name string) error {
 	return file.Sync()
 }
 
-// node implements faults.Process.
+// node implements lab.Process.
 type node struct {
 	dir     string
 	cmd     *exec.Cmd
@@ -189,7 +189,7 @@ func (n *node) checkGreeting(ctx context.Context) error {
 }
 
 // startNodes starts three nodes in one network namespace, with simulated requests.
-func startNodes(tb testing.TB) (faults.Target, probeFunc) {
+func startNodes(tb testing.TB) (fault.Target, probeFunc) {
 	tb.Helper()
 	target := newFakeCluster(3, 5).Target()
 	target.Network, target.Nodes, target.Dirs = nil, nil, dataDirs(tb, 3)

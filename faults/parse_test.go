@@ -3,7 +3,6 @@ package faults_test
 import (
 	"errors"
 	"fmt"
-	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"chaosctl/faults"
+	"chaosctl/faults/fault"
 )
 
 func TestParse(t *testing.T) {
@@ -45,16 +45,16 @@ func TestParse(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			fault := parse(t, test.text)
-			diff(t, test.name, fault.Name)
-			diff(t, test.full, fault.String())
-			diff(t, test.duration, fault.Duration())
+			f := parse(t, test.text)
+			diff(t, test.name, f.Name)
+			diff(t, test.full, f.String())
+			diff(t, test.duration, f.Duration)
 		})
 	}
 }
 
 func TestParseSyntax(t *testing.T) {
-	tests := map[string]faults.SyntaxError{
+	tests := map[string]fault.SyntaxError{
 		"":                  {Offset: 0, Want: "the name of a fault"},
 		"(for=1s)":          {Offset: 0, Want: "the name of a fault"},
 		"pause for=1s":      {Offset: 6, Want: `"(" or the end`},
@@ -71,8 +71,8 @@ func TestParseSyntax(t *testing.T) {
 	}
 	for text, want := range tests {
 		t.Run(text, func(t *testing.T) {
-			_, err := faults.Parse(text)
-			var got *faults.SyntaxError
+			_, err := fault.Parse(faults.Builtin(), text)
+			var got *fault.SyntaxError
 			if !errors.As(err, &got) {
 				t.Fatalf("got %v, want a *SyntaxError", err)
 			}
@@ -107,8 +107,8 @@ func TestParseParameterErrors(t *testing.T) {
 	}
 	for text, want := range tests {
 		t.Run(text, func(t *testing.T) {
-			_, err := faults.Parse(text)
-			var bad *faults.ParameterError
+			_, err := fault.Parse(faults.Builtin(), text)
+			var bad *fault.ParameterError
 			if !errors.As(err, &bad) {
 				t.Fatalf("got %v, want a *ParameterError", err)
 			}
@@ -118,12 +118,12 @@ func TestParseParameterErrors(t *testing.T) {
 }
 
 func TestParameterErrorFields(t *testing.T) {
-	_, err := faults.Parse("partition_minority(nodes=9999)")
-	var got *faults.ParameterError
+	_, err := fault.Parse(faults.Builtin(), "partition_minority(nodes=9999)")
+	var got *fault.ParameterError
 	if !errors.As(err, &got) {
 		t.Fatalf("got %v, want a *ParameterError", err)
 	}
-	diff(t, faults.ParameterError{
+	diff(t, fault.ParameterError{
 		Fault: "partition_minority", Parameter: "nodes", Value: "9999", Problem: "is not a set of nodes",
 		Range: "any, minority, primary, or node numbers joined by +, such as 0 or 0+2",
 	}, *got)
@@ -143,8 +143,8 @@ func TestParseUnknownFault(t *testing.T) {
 	}
 	for name, want := range tests {
 		t.Run(name, func(t *testing.T) {
-			_, err := faults.Parse(name + "(for=1s)")
-			var got *faults.UnknownFaultError
+			_, err := fault.Parse(faults.Builtin(), name+"(for=1s)")
+			var got *fault.UnknownFaultError
 			if !errors.As(err, &got) {
 				t.Fatalf("got %v, want an *UnknownFaultError", err)
 			}
@@ -152,10 +152,10 @@ func TestParseUnknownFault(t *testing.T) {
 				len(want) == 0 && len(got.Nearest) > 0 {
 				t.Errorf("nearest %v, want %v first", got.Nearest, want)
 			}
-			diff(t, faults.Names(), got.Known)
+			diff(t, builtinNames(), got.Known)
 			mentioned := append(got.Nearest, name)
 			if len(want) == 0 {
-				mentioned = append(faults.Names(), name)
+				mentioned = append(builtinNames(), name)
 			}
 			for _, m := range mentioned {
 				if !strings.Contains(got.Error(), m) {
@@ -167,7 +167,7 @@ func TestParseUnknownFault(t *testing.T) {
 }
 
 func FuzzParse(f *testing.F) {
-	for _, name := range faults.Names() {
+	for _, name := range builtinNames() {
 		f.Add(name)
 	}
 	f.Add("kill_primary_mid_write(exact=true)")
@@ -176,19 +176,19 @@ func FuzzParse(f *testing.F) {
 	f.Add("pause(node=00,for=61000ms)")
 	f.Add("pause(for=0.0010000001s)")
 	f.Fuzz(func(t *testing.T, text string) {
-		fault, err := faults.Parse(text)
+		f, err := fault.Parse(faults.Builtin(), text)
 		if err != nil {
 			return
 		}
-		again, err := faults.Parse(fault.String())
+		again, err := fault.Parse(faults.Builtin(), f.String())
 		if err != nil {
-			t.Fatalf("%q is printed as %q, which does not parse: %v", text, fault, err)
+			t.Fatalf("%q is printed as %q, which does not parse: %v", text, f, err)
 		}
-		if !reflect.DeepEqual(again.Injector, fault.Injector) || again.String() != fault.String() {
-			t.Fatalf("%q is printed as %q, which is parsed as %q", text, fault, again)
+		if again.String() != f.String() {
+			t.Fatalf("%q is printed as %q, which is parsed as %q", text, f, again)
 		}
-		if !cmp.Equal(again.Spec(), fault.Spec()) {
-			t.Fatalf("%q changed kind from %v to %v", text, fault.Spec(), again.Spec())
+		if !cmp.Equal(again.Spec, f.Spec) {
+			t.Fatalf("%q changed kind from %v to %v", text, f.Spec, again.Spec)
 		}
 	})
 }
@@ -207,7 +207,7 @@ func TestSlipsAreUnderstoodOrGetAHint(t *testing.T) {
 		"memory_limit(limit=100)":    "limit=100 has no unit",
 		"memory_limit(limit=1.5%)":   "is not a whole percentage",
 	} {
-		f, err := faults.Parse(text)
+		f, err := fault.Parse(faults.Builtin(), text)
 		if got := fmt.Sprint(f, err); !strings.Contains(got, want) {
 			t.Errorf("%s: got %s, want %s", text, got, want)
 		}

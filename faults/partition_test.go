@@ -9,34 +9,35 @@ import (
 	"strings"
 	"testing"
 
-	"chaosctl/faults"
+	"chaosctl/cluster/lab"
+	"chaosctl/faults/fault"
 )
 
 func TestPartitionLinks(t *testing.T) {
 	tests := map[string]struct {
-		links    []faults.Link
+		links    []lab.Link
 		nodes    []int
 		isolated []int
 	}{
 		"partition": {
-			links: []faults.Link{{0, 1}, {0, 2}, {1, 0}, {2, 0}},
+			links: []lab.Link{{From: 0, To: 1}, {From: 0, To: 2}, {From: 1, To: 0}, {From: 2, To: 0}},
 			nodes: []int{0}, isolated: []int{0},
 		},
 		"partition(nodes=1,direction=in)": {
-			links: []faults.Link{{0, 1}, {2, 1}},
+			links: []lab.Link{{From: 0, To: 1}, {From: 2, To: 1}},
 			nodes: []int{1},
 		},
 		"partition(nodes=1,direction=out)": {
-			links: []faults.Link{{1, 0}, {1, 2}},
+			links: []lab.Link{{From: 1, To: 0}, {From: 1, To: 2}},
 			nodes: []int{1},
 		},
 		// Nodes 0 and 1 still reach each other, so only node 2 is isolated.
 		"partition(nodes=0+1)": {
-			links: []faults.Link{{0, 2}, {1, 2}, {2, 0}, {2, 1}},
+			links: []lab.Link{{From: 0, To: 2}, {From: 1, To: 2}, {From: 2, To: 0}, {From: 2, To: 1}},
 			nodes: []int{0, 1}, isolated: []int{2},
 		},
 		"partition(nodes=0+1,direction=in)": {
-			links: []faults.Link{{2, 0}, {2, 1}},
+			links: []lab.Link{{From: 2, To: 0}, {From: 2, To: 1}},
 			nodes: []int{0, 1},
 		},
 	}
@@ -47,7 +48,7 @@ func TestPartitionLinks(t *testing.T) {
 			target.Network = network
 			injection := inject(t, text, target)
 			heal(t, injection)
-			slices.SortFunc(network.links, func(a, b faults.Link) int {
+			slices.SortFunc(network.links, func(a, b lab.Link) int {
 				return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.To, b.To))
 			})
 			e := injection.Window()
@@ -133,7 +134,7 @@ func TestPartitionThatDoesNotHeal(t *testing.T) {
 	target.Network = &fakeCut{dropped: []uint64{0, 3}, healErrs: []error{errFake}}
 	injection := inject(t, "partition(nodes=1+2)", target)
 	err := injection.Heal(t.Context())
-	var unhealed *faults.UnhealedError
+	var unhealed *fault.UnhealedError
 	if !errors.As(err, &unhealed) || !errors.Is(err, errFake) {
 		t.Fatalf("got %v, want an *UnhealedError with %v in it", err, errFake)
 	}
@@ -151,7 +152,7 @@ func TestPartitionWithFailedUndo(t *testing.T) {
 	target := newFakeCluster(3, 0).Target()
 	target.Network = &fakeCut{droppedErr: context.DeadlineExceeded, healErrs: []error{errFake}}
 	_, err := parse(t, "partition").Inject(t.Context(), target)
-	var unhealed *faults.UnhealedError
+	var unhealed *fault.UnhealedError
 	if !errors.As(err, &unhealed) || !errors.Is(err, errFake) || !errors.Is(err, context.DeadlineExceeded) {
 		t.Fatalf("got %v, want an *UnhealedError that wraps both causes", err)
 	}
@@ -170,7 +171,7 @@ func TestPartitionWithoutNetworkNamespaces(t *testing.T) {
 	target := newFakeCluster(3, 0).Target()
 	target.Network = nil
 	_, err := parse(t, "partition").Inject(t.Context(), target)
-	var unsupported *faults.UnsupportedError
+	var unsupported *fault.UnsupportedError
 	if !errors.As(err, &unsupported) || unsupported.Reason == "" || unsupported.Remedy == "" {
 		t.Errorf("got %v, want an *UnsupportedError with reason and remedy", err)
 	}
@@ -179,7 +180,7 @@ func TestPartitionWithoutNetworkNamespaces(t *testing.T) {
 func TestPartitionOfUnknownOrAllNodes(t *testing.T) {
 	for _, text := range []string{"partition(nodes=3)", "partition(nodes=0+1+2)"} {
 		_, err := parse(t, text).Inject(t.Context(), newFakeCluster(3, 0).Target())
-		var bad *faults.ParameterError
+		var bad *fault.ParameterError
 		if !errors.As(err, &bad) || bad.Parameter != "nodes" {
 			t.Errorf("%s: got %v, want a *ParameterError", text, err)
 		}
@@ -188,7 +189,7 @@ func TestPartitionOfUnknownOrAllNodes(t *testing.T) {
 
 func TestPartitionPreflightNamesThePackage(t *testing.T) {
 	err := parse(t, "partition_minority").Preflight(t.Context(), emptyHost{})
-	var unsupported *faults.UnsupportedError
+	var unsupported *fault.UnsupportedError
 	if !errors.As(err, &unsupported) {
 		t.Fatalf("got %v, want an *UnsupportedError", err)
 	}

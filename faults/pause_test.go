@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"chaosctl/faults"
+	"chaosctl/faults/fault"
 	"chaosctl/metrics/history"
 )
 
@@ -46,7 +46,7 @@ func TestPauseWithoutRandomStream(t *testing.T) {
 
 func TestPauseOfAnUnknownNode(t *testing.T) {
 	_, err := parse(t, "pause(node=3)").Inject(t.Context(), newFakeCluster(3, 0).Target())
-	var bad *faults.ParameterError
+	var bad *fault.ParameterError
 	if !errors.As(err, &bad) {
 		t.Errorf("got %v, want a *ParameterError", err)
 	}
@@ -130,7 +130,7 @@ func TestPauseWithFailedUndo(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		_, err := parse(t, "pause(node=1)").Inject(ctx, target)
-		var unhealed *faults.UnhealedError
+		var unhealed *fault.UnhealedError
 		if !errors.As(err, &unhealed) {
 			t.Fatalf("got %v, want an *UnhealedError", err)
 		}
@@ -154,7 +154,7 @@ func TestPauseWithFailedSIGCONT(t *testing.T) {
 		target.Nodes[1] = failingSignal{target.Nodes[1], syscall.SIGCONT, &fails}
 		injection := inject(t, "pause(node=1)", target)
 		err := injection.Heal(t.Context())
-		var unhealed *faults.UnhealedError
+		var unhealed *fault.UnhealedError
 		if !errors.As(err, &unhealed) || !errors.Is(err, errFake) {
 			t.Fatalf("got %v, want an *UnhealedError with %v in it", err, errFake)
 		}
@@ -181,7 +181,7 @@ func TestPauseWithIneffectiveSIGCONT(t *testing.T) {
 		target.Nodes[1] = fixedStates{target.Nodes[1], "TTTT"}
 		injection := inject(t, "pause(node=1)", target)
 		started := time.Now()
-		var unhealed *faults.UnhealedError
+		var unhealed *fault.UnhealedError
 		if err := injection.Heal(t.Context()); !errors.As(err, &unhealed) {
 			t.Errorf("heal returned %v, but every thread is stopped", err)
 		}
@@ -212,8 +212,8 @@ func TestPauseOfADeadNode(t *testing.T) {
 	if err := target.Nodes[1].Signal(syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := parse(t, "pause(node=1)").Inject(t.Context(), target); !errors.Is(err, faults.ErrNodeExited) {
-		t.Errorf("got %v, want %v", err, faults.ErrNodeExited)
+	if _, err := parse(t, "pause(node=1)").Inject(t.Context(), target); !errors.Is(err, fault.ErrNodeExited) {
+		t.Errorf("got %v, want %v", err, fault.ErrNodeExited)
 	}
 }
 
@@ -222,9 +222,9 @@ func TestPauseOfANodeThatDiesWhileStopping(t *testing.T) {
 	node := target.Nodes[1]
 	target.Nodes[1] = onSignal{node, func(syscall.Signal) { node.Signal(syscall.SIGKILL) }}
 	_, err := parse(t, "pause(node=1)").Inject(t.Context(), target)
-	var unhealed *faults.UnhealedError
-	if !errors.Is(err, faults.ErrNodeExited) || errors.As(err, &unhealed) {
-		t.Errorf("got %v, want %v and no *UnhealedError", err, faults.ErrNodeExited)
+	var unhealed *fault.UnhealedError
+	if !errors.Is(err, fault.ErrNodeExited) || errors.As(err, &unhealed) {
+		t.Errorf("got %v, want %v and no *UnhealedError", err, fault.ErrNodeExited)
 	}
 }
 

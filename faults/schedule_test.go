@@ -1,13 +1,12 @@
 package faults_test
 
 import (
-	"encoding/json"
-	"errors"
 	"strings"
 	"testing"
 	"time"
 
 	"chaosctl/faults"
+	"chaosctl/internal/runner/schedule"
 )
 
 func TestParseSchedule(t *testing.T) {
@@ -28,7 +27,7 @@ func TestParseSchedule(t *testing.T) {
 			"pause", "pause(node=peer,for=500ms) with(nodes=5,writes=2000,workload=mixed,watch=3s)", 1,
 		},
 	} {
-		s, err := faults.ParseSchedule(text)
+		s, err := schedule.Parse(faults.Builtin(), text)
 		if err != nil {
 			t.Errorf("%s: %v", text, err)
 			continue
@@ -36,21 +35,16 @@ func TestParseSchedule(t *testing.T) {
 		if s.Name != want.name || s.String() != want.printed || len(s.Rounds) != want.rounds {
 			t.Errorf("%s: got %q, %q, %d rounds", text, s.Name, s, len(s.Rounds))
 		}
-		again, err := faults.ParseSchedule(s.String())
+		again, err := schedule.Parse(faults.Builtin(), s.String())
 		if err != nil || again.String() != s.String() {
 			t.Errorf("%v was parsed as %v, %v", s, again, err)
-		}
-		encoded, err := json.Marshal(s)
-		var decoded faults.Schedule
-		if err := errors.Join(err, json.Unmarshal(encoded, &decoded)); err != nil || decoded.Name != s.Name {
-			t.Errorf("%s became %s, %v", text, encoded, err)
 		}
 	}
 }
 
 func TestScheduleSummary(t *testing.T) {
 	t.Parallel()
-	s, err := faults.ParseSchedule("partition(for=2s) then kill_primary_mid_write and partition")
+	s, err := schedule.Parse(faults.Builtin(), "partition(for=2s) then kill_primary_mid_write and partition")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -77,7 +71,7 @@ func TestParseScheduleRejects(t *testing.T) {
 		"pause then partitoin and pausse":      "did you mean",
 		"pause(for=1s) kill_primary_mid_write": `expected the end`,
 	} {
-		if _, err := faults.ParseSchedule(text); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := schedule.Parse(faults.Builtin(), text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want an error with %q", text, err, want)
 		}
 	}

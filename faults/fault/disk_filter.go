@@ -43,8 +43,7 @@ type DiskRule struct {
 	CallsOnly bool          // the simulated drive is not affected
 }
 
-// DiskFilter returns the filter of a node, which from now on also sees an operation. That needs lab.LocalProcesses, and
-// FilterProgram among the Programs of the Kind.
+// DiskFilter returns the filter of a node, which from now on also sees an operation. That needs lab.LocalProcesses.
 func (s Setup) DiskFilter(node int, operation DiskOperation) *DiskFilter {
 	if s.Shared.filters == nil {
 		s.Shared.filters = map[int]*DiskFilter{}

@@ -11,12 +11,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"chaosctl/cluster"
 	"chaosctl/internal/sys/callhook"
-	"chaosctl/internal/sys/diskcalls"
 	"chaosctl/internal/sys/nodedisk"
 	"chaosctl/internal/sys/procs"
-	"chaosctl/internal/sys/programs"
 	"chaosctl/internal/sys/simdisk"
 )
 
@@ -108,12 +105,9 @@ type Disk struct {
 	remounted atomic.Pointer[nodedisk.Outcome] // of the last Remount; its slices would make Disk incomparable
 }
 
-// DiskProgram returns the program that simulates the drives of Disks.
-func DiskProgram() cluster.Program { return simdisk.Program() }
-
 // CheckSimulatedDisks returns why Disks cannot have simulated drives on this host, or nil.
-func CheckSimulatedDisks(ctx context.Context) error {
-	return cmp.Or(checkMountsArePrivate(), simdisk.CheckSimulation(ctx))
+func CheckSimulatedDisks() error {
+	return cmp.Or(checkMountsArePrivate(), simdisk.CheckAccess())
 }
 
 // checkMountsArePrivate fails in the plain lab, where a mount would outlive chaosctl.
@@ -124,8 +118,8 @@ func checkMountsArePrivate() error {
 	return nil
 }
 
-// Disks gives each wanted node a disk of its own, and returns the disks by node. That needs lab.LocalFiles, and DiskProgram and
-// FilterProgram among the Programs of the Kind. Unless CheckSimulatedDisks passes, the disks are models, which cannot be filled.
+// Disks gives each wanted node a disk of its own, and returns the disks by node. That needs lab.LocalFiles.
+// Unless CheckSimulatedDisks passes, the disks are models, which cannot be filled.
 // They are models, too, for a reproducer that has failed only on those.
 func (s Setup) Disks(ctx context.Context, wanted func(node int) bool) ([]*Disk, error) {
 	if s.Running {
@@ -136,12 +130,12 @@ func (s Setup) Disks(ctx context.Context, wanted func(node int) bool) ([]*Disk, 
 		return nil, err
 	}
 	created := make([]nodedisk.Disk, len(s.Nodes))
-	group, limited := errgroup.WithContext(ctx)
+	var group errgroup.Group
 	for i, node := range s.Nodes {
 		if s.Shared.disks[i] == nil && wanted(i) {
 			group.Go(func() (err error) {
 				if err = os.MkdirAll(node.Dir, 0o755); err == nil {
-					created[i], err = create(limited, i)
+					created[i], err = create(i)
 				}
 				return err
 			})
@@ -174,19 +168,16 @@ func (s Setup) existingDisks(wanted func(node int) bool) ([]*Disk, error) {
 	return disks, nil
 }
 
-// diskMaker prefers the drive, which also sees io_uring and AIO. An executable that cannot filter calls gets a mount in any case.
-func (s Setup) diskMaker(ctx context.Context) (func(ctx context.Context, node int) (nodedisk.Disk, error), error) {
+// diskMaker prefers the drive, which also sees io_uring and AIO.
+func (s Setup) diskMaker(ctx context.Context) (func(node int) (nodedisk.Disk, error), error) {
 	hooks, _ := Once(s, callhook.Key{}, callhook.Builder(s.Cleanup)) // it cannot fail
-	if (hooks.PrefersModel || CheckSimulatedDisks(ctx) != nil) && programs.Has(ctx, diskcalls.Command) {
-		return func(_ context.Context, node int) (nodedisk.Disk, error) {
+	if hooks.PrefersModel || CheckSimulatedDisks() != nil {
+		return func(node int) (nodedisk.Disk, error) {
 			n := s.Nodes[node]
 			return nodedisk.OnModel(hooks.Node(node, n.Dir, n.WrapCommand), n.Dir), nil
 		}, nil
 	}
 	if s.Shared.pool == nil {
-		if err := checkMountsArePrivate(); err != nil {
-			return nil, err
-		}
 		pool, err := simdisk.NewPool(ctx)
 		if err != nil {
 			return nil, err
@@ -194,8 +185,8 @@ func (s Setup) diskMaker(ctx context.Context) (func(ctx context.Context, node in
 		s.Shared.pool = pool
 		s.Cleanup(func(context.Context) error { pool.Close(); return nil })
 	}
-	return func(ctx context.Context, node int) (nodedisk.Disk, error) {
-		disk, err := s.Shared.pool.Create(ctx, s.Nodes[node].Dir)
+	return func(node int) (nodedisk.Disk, error) {
+		disk, err := s.Shared.pool.Create(s.Nodes[node].Dir)
 		if err != nil {
 			return nil, err
 		}

@@ -13,23 +13,6 @@ func (w FaultWindow) MayLeaveDown() bool { return w.Killed || w.Restarted || w.a
 
 func (w FaultWindow) allowsExit() bool { return w.DiskFailed || w.Starved }
 
-// MayCrash reports whether a fault has denied a node something without which it may end, also with a panic.
-//
-// Deprecated: It knows no times. Use metrics.Excuses.
-func (h *History) MayCrash(node int) bool {
-	return slices.ContainsFunc(h.FaultWindows, func(w FaultWindow) bool { return w.allowsExit() && slices.Contains(w.Nodes, node) })
-}
-
-// RestartsWithoutKill returns the restarts of a node that a fault may have ended at any time of its window, unlike a kill.
-//
-// Deprecated: Use Exits and Restarts.
-func (h *History) RestartsWithoutKill(node int) []Restart {
-	if !slices.ContainsFunc(h.FaultWindows, func(w FaultWindow) bool { return !w.Killed && w.MayLeaveDown() && slices.Contains(w.Nodes, node) }) {
-		return nil
-	}
-	return slices.DeleteFunc(slices.Clone(h.Restarts), func(r Restart) bool { return r.Node != node })
-}
-
 // RestartInterval is a time within a fault at which all nodes that it has restarted were running.
 type RestartInterval struct {
 	After    Restart

@@ -80,21 +80,3 @@ func TestReplayOldCampaign(t *testing.T) {
 		}
 	}
 }
-
-func TestFormerFlags(t *testing.T) {
-	t.Parallel()
-	r := chaosctl(t, currentUser(), "run", "--fault", "pause(for=50ms)", "--cycles", "1", "--promises", "converges", "--canary-loss", "--output", "json")
-	for _, want := range []string{`"durable": false`, `"convergent": true`, `"seed_loss": true`} {
-		if !strings.Contains(r.stdout, want) {
-			t.Errorf("the summary lacks %s:\n%s%s", want, r.stdout, r.stderr)
-		}
-	}
-}
-
-func TestFormerSelftestFlags(t *testing.T) {
-	t.Parallel()
-	_, s := selftest(t, "chaosctl", "--cycles", "2", "--mutant", "untold-deletes", "--for", "1s", "--seeds", "1")
-	if s.Healthy.Cycles != 2 || len(s.Mutants) != 1 || s.Mutants[0].Mutant != "unreplicated-deletes" {
-		t.Errorf("result %+v, want 2 healthy cycles and the mutant unreplicated-deletes", s)
-	}
-}

@@ -58,7 +58,6 @@ func Kind() fault.Kind {
 			Needs:        fault.Needs{Lab: []lab.Capability{lab.Signals, lab.LocalProcesses}},
 			Steps:        true,
 		},
-		Programs: append(tracer.Programs(), fault.FilterProgram(), fault.DiskProgram()),
 		Variants: slices.Concat(slices.Repeat([]string{"", "", "hold=150ms", "hold=200ms"}, 3), []string{
 			"hold=0s", "hold=20ms", "hold=600ms", "hold=1.2s", "hold=1s,end=resume", "end=power_cut",
 			"call=sync,n=2,hold=20ms", "call=rename,hold=20ms,wait=1s", "call=unlink,hold=20ms,wait=1s", "during=start,hold=0s",
@@ -268,7 +267,7 @@ func (c crashAt) Prepare(ctx context.Context, s fault.Setup) (_ fault.Injector, 
 	c.hooks = place.Hooks(s, c.node.CanBe)
 	for _, hook := range c.hooks {
 		if hook != nil && c.function == "" {
-			hook.Expect(ctx, callhook.Needs(c.task()))
+			hook.Include(callhook.Needs(c.task())...)
 		}
 	}
 	if c.end == endPowerCut {

@@ -72,7 +72,7 @@ func (c crashAt) Inject(ctx context.Context, t fault.Target) (fault.Injection, e
 }
 
 func (a *attempt) catchRunning(ctx context.Context) (err error) {
-	session, err := a.hook.Watch(ctx, a.plan.task)
+	session, err := a.hook.Watch(a.plan.task)
 	if err != nil {
 		return err
 	}

@@ -57,7 +57,7 @@ func (a *attempt) watchStart(ctx context.Context) (err error) {
 	if run == nil {
 		return context.Cause(starting)
 	}
-	session, err := a.hook.WatchStart(ctx, run, a.plan.task)
+	session, err := a.hook.WatchStart(run, a.plan.task)
 	if err != nil {
 		return err
 	}

@@ -11,7 +11,6 @@ import (
 	"syscall"
 	"time"
 
-	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
 	"chaosctl/faults/internal/place"
@@ -73,8 +72,7 @@ func filtering(name, summary string, o outcome) fault.Kind {
 			Coverage:    fault.Coverage{Overlap: true},
 			Needs:       fault.Needs{Lab: []lab.Capability{lab.LocalProcesses}, Kernel: "5.5"}, // SECCOMP_USER_NOTIF_FLAG_CONTINUE
 		},
-		Programs: []cluster.Program{fault.FilterProgram(), fault.DiskProgram()},
-		Widest:   o.widest(),
+		Widest: o.widest(),
 		New: func(p *fault.Params) fault.Injector {
 			f := filtered{targetNodes: readTargetNodes(p), place: place.Read(p), duration: p.Duration("for"), proof: proof}
 			f.rule = o.readRule(p, f.place)
@@ -126,7 +124,7 @@ func (f filtered) Preflight(ctx context.Context, host lab.Host) error {
 
 // Prepare makes the disk operations of each node that may be affected wait for a decision.
 func (f filtered) Prepare(ctx context.Context, s fault.Setup) (_ fault.Injector, err error) {
-	if f.usesDrive() && !place.PrefersModel(s) && fault.CheckSimulatedDisks(ctx) == nil {
+	if f.usesDrive() && !place.PrefersModel(s) && fault.CheckSimulatedDisks() == nil {
 		if f.disks, err = s.Disks(ctx, f.canBe); err != nil {
 			return nil, err
 		}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"strconv"
 
-	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/sys/nodedisk"
@@ -36,7 +35,6 @@ func PowerCut() fault.Kind {
 				Kernel: "5.8", // LOOP_CONFIGURE, and the end of a seccomp listener
 			},
 		},
-		Programs: []cluster.Program{fault.DiskProgram(), fault.FilterProgram()},
 		Variants: []string{"", "", "torn=true", "torn=appends"},
 		Widest:   []string{"node=all"},
 		Weight:   fault.Common,

@@ -12,7 +12,6 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/sys/cgroup"
-	"chaosctl/internal/sys/diskcalls"
 	"chaosctl/internal/sys/feature"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
@@ -57,8 +56,8 @@ func (cpuPressure) Preflight(ctx context.Context, host lab.Host) error {
 }
 
 // Prepare implements fault.Preparer.
-func (c cpuPressure) Prepare(ctx context.Context, s fault.Setup) (_ fault.Injector, err error) {
-	c.groups, err = prepareGroups(ctx, s, c.node, cgroup.CPU)
+func (c cpuPressure) Prepare(_ context.Context, s fault.Setup) (_ fault.Injector, err error) {
+	c.groups, err = prepareGroups(s, c.node, cgroup.CPU)
 	return c, err
 }
 
@@ -72,7 +71,7 @@ func (c cpuPressure) Inject(ctx context.Context, t fault.Target) (fault.Injectio
 		return nil, err
 	}
 	starts, wasDown := group.starts.Load(), wait.IsClosed(n.Process.Exited())
-	pid, stopBurning, err := startBurning(ctx)
+	pid, stopBurning, err := startBurning()
 	if err != nil {
 		return nil, fmt.Errorf("start a busy process: %w", err)
 	}
@@ -106,8 +105,8 @@ func (c cpuPressure) Inject(ctx context.Context, t fault.Target) (fault.Injectio
 }
 
 // startBurning returns once the process is busy. It is not in the network of a node, so it is no part of one.
-func startBurning(ctx context.Context) (pid int, stop func(), err error) {
-	cmd := diskcalls.Self(ctx, burnProgram)
+func startBurning() (pid int, stop func(), err error) {
+	cmd := cluster.Self(burnProgram)
 	if _, err := cmd.StdinPipe(); err != nil {
 		return 0, nil, err
 	}

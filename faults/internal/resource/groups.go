@@ -18,7 +18,6 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/sys/cgroup"
-	"chaosctl/internal/sys/diskcalls"
 	"chaosctl/internal/sys/feature"
 )
 
@@ -60,18 +59,18 @@ type (
 
 // prepareGroups has the nodes that a fault may choose start in cgroups of their own. Memory stays charged to the group in which it
 // was allocated, so a process cannot be moved later.
-func prepareGroups(ctx context.Context, s fault.Setup, choice fault.NodeChoice, c cgroup.Controller) ([]*nodeGroup, error) {
+func prepareGroups(s fault.Setup, choice fault.NodeChoice, c cgroup.Controller) ([]*nodeGroup, error) {
 	parent, err := fault.Once(s, parentKey(c), func() (cgroup.Group, error) { return cgroup.Parent(cgroup.Self, c) })
 	groups := make([]*nodeGroup, len(s.Nodes))
 	for i, n := range s.Nodes {
 		if err == nil && choice.CanBe(i) {
-			groups[i], err = fault.Once(s, groupKey{parent.Dir, i}, func() (*nodeGroup, error) { return createGroup(ctx, s, n, parent) })
+			groups[i], err = fault.Once(s, groupKey{parent.Dir, i}, func() (*nodeGroup, error) { return createGroup(s, n, parent) })
 		}
 	}
 	return groups, err
 }
 
-func createGroup(ctx context.Context, s fault.Setup, n fault.NodeSetup, parent cgroup.Group) (*nodeGroup, error) {
+func createGroup(s fault.Setup, n fault.NodeSetup, parent cgroup.Group) (*nodeGroup, error) {
 	owned, err := parent.Create(cgroup.NameOfNode(n.Dir))
 	if err != nil {
 		return nil, err
@@ -86,7 +85,7 @@ func createGroup(ctx context.Context, s fault.Setup, n fault.NodeSetup, parent c
 	n.WrapCommand(func(cmd *exec.Cmd) error {
 		const firstExtraFile = 3
 		file := strconv.Itoa(firstExtraFile + len(cmd.ExtraFiles))
-		wrapper := diskcalls.Self(ctx, enterProgram, append([]string{file, cmd.Path}, cmd.Args...)...)
+		wrapper := cluster.Self(enterProgram, append([]string{file, cmd.Path}, cmd.Args...)...)
 		cmd.Path, cmd.Args, cmd.ExtraFiles = wrapper.Path, wrapper.Args, append(cmd.ExtraFiles, entry)
 		group.starts.Add(1)
 		return cmd.Err

@@ -99,8 +99,8 @@ func (memoryLimit) Preflight(ctx context.Context, host lab.Host) error {
 }
 
 // Prepare implements fault.Preparer.
-func (m memoryLimit) Prepare(ctx context.Context, s fault.Setup) (_ fault.Injector, err error) {
-	m.groups, err = prepareGroups(ctx, s, m.node, cgroup.Memory)
+func (m memoryLimit) Prepare(_ context.Context, s fault.Setup) (_ fault.Injector, err error) {
+	m.groups, err = prepareGroups(s, m.node, cgroup.Memory)
 	return m, err
 }
 

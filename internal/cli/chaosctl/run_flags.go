@@ -102,7 +102,7 @@ func (env Env) runFlags() []cli.Flag {
 		&cli.BoolFlag{Name: flagSeedLoss, DisableDefaultText: true, Usage: "remove acknowledged writes first; the campaign is inconclusive unless this loss is reported"},
 		uiFlag(),
 		&cli.StringFlag{Name: flagResume, Usage: "continue the campaign in `FOLDER` with its own settings"},
-	}, attachFlags(), workerFlags(), formerRunFlags(), hostFlags(hostsOfNodes), campaignFlags(runner.DefaultSettleTimeout, texts), automationFlags(), presentationFlags(printsTables, formatText, formatJSON, formatJSONL, formatJUnit))
+	}, attachFlags(), workerFlags(), hostFlags(hostsOfNodes), campaignFlags(runner.DefaultSettleTimeout, texts), automationFlags(), presentationFlags(printsTables, formatText, formatJSON, formatJSONL, formatJUnit))
 }
 
 func labFlag(env Env) cli.Flag {

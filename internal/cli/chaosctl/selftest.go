@@ -57,7 +57,6 @@ func selftestCommand(env Env) *cli.Command {
 			&cli.IntFlag{Name: flagHealthyCycles, Value: selftestHealthyCycles, Usage: "run `N` cycles of the healthy server"},
 			&cli.StringSliceFlag{Name: flagMutant, DefaultText: "all", Usage: "run the mutant `NAME`; repeat the flag for more"},
 			&cli.StringFlag{Name: flagMutants, DefaultText: selftest.Program + " next to chaosctl", Usage: "use the mutants in `PROGRAM`"},
-			formerCyclesFlag(),
 		}, campaignFlags(selftestSettle, defaultTexts{parallel: "one per processor"}), presentationFlags(printsStages, formatText, formatJSON)),
 		Action: env.selftest,
 	}
@@ -68,9 +67,6 @@ func selectMutants(names []string) ([]selftest.Mutant, error) {
 	all := selftest.Mutants()
 	if len(names) == 0 {
 		return all, nil
-	}
-	for i, name := range names {
-		names[i] = presentMutantName(name)
 	}
 	var known []string
 	var selected []selftest.Mutant

@@ -16,7 +16,7 @@ func mountDisk(ctx context.Context, dir string) error {
 		return err
 	}
 	defer pool.Close()
-	disk, err := pool.Create(ctx, dir) // it also writes and syncs
+	disk, err := pool.Create(dir) // it also writes and syncs
 	if err != nil {
 		return err
 	}

@@ -18,12 +18,13 @@ import (
 	"chaosctl/internal/sys/child"
 	"chaosctl/internal/sys/container"
 	"chaosctl/internal/sys/feature"
+	"chaosctl/internal/sys/simdisk"
 	"chaosctl/internal/sys/tracer"
 	"chaosctl/test/needs"
 )
 
 func TestMain(m *testing.M) {
-	helpers := []cluster.Program{fault.FilterProgram(), fault.DiskProgram(), container.Program(), child.Janitor(nil)}
+	helpers := []cluster.Program{fault.FilterProgram(), simdisk.Program(), container.Program(), child.Janitor(nil)}
 	if status, isChild := child.Dispatch(slices.Concat(Programs(), tracer.Programs(), helpers), os.Args, os.Stdin, os.Stdout, os.Stderr); isChild {
 		os.Exit(status)
 	}

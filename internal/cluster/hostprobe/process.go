@@ -45,7 +45,7 @@ func traceCalls(ctx context.Context, dir string) error {
 		return err
 	}
 	defer s.kill()
-	session, err := tracer.Start(ctx, tracer.Task{
+	session, err := tracer.Start(tracer.Task{
 		Processes: tracer.Identify([]int{s.pid()}),
 		Query:     filecall.Query{Dir: dir, Files: filecall.Files{Pattern: filecall.AnyFile}, Calls: []string{filecall.Sync}},
 	})

@@ -13,6 +13,7 @@ import (
 	"chaosctl/cluster/redis"
 	"chaosctl/cluster/system"
 	"chaosctl/faults"
+	"chaosctl/faults/fault"
 	"chaosctl/internal/cluster/agent"
 	"chaosctl/internal/cluster/examplestore"
 	"chaosctl/internal/cluster/hostprobe"
@@ -26,6 +27,8 @@ import (
 	"chaosctl/internal/runner/workload/watch"
 	"chaosctl/internal/sys/child"
 	"chaosctl/internal/sys/container"
+	"chaosctl/internal/sys/simdisk"
+	"chaosctl/internal/sys/tracer"
 	"chaosctl/internal/tools/checksystem"
 	"chaosctl/internal/tools/conformance"
 	"chaosctl/internal/tools/crashpoints"
@@ -69,7 +72,8 @@ func Programs(r runner.Registry) []cluster.Program {
 	programs := slices.Concat([]cluster.Program{shards, runner.ServeVersion(), plugin.Supervisor(), checksystem.Serve(extend), inject.Serve(extend), conformance.Program(extend)}, doctor.Programs(extend), r.Programs)
 	programs = append(programs, agent.Programs()...)
 	programs = append(programs, hostprobe.Programs()...)
-	programs = append(programs, container.Program(), up.Serve(extend))
+	programs = append(programs, tracer.Programs()...)
+	programs = append(programs, fault.FilterProgram(), simdisk.Program(), container.Program(), up.Serve(extend))
 	for _, k := range r.Faults {
 		programs = append(programs, k.Programs...)
 	}

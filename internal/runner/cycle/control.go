@@ -63,8 +63,8 @@ func workedAt(c *cycle) time.Time {
 
 // fallBackToDrive switches from the disk model to the simulated drive if the cluster did not start. That happens under another seccomp
 // listener, for example. It reports whether it has switched.
-func (r *Runner) fallBackToDrive(ctx context.Context, c *cycle, record metrics.Record) bool {
-	if r.Disk != history.ModelDisk || !hasFailed(record) || !workedAt(c).IsZero() || fault.CheckSimulatedDisks(ctx) != nil {
+func (r *Runner) fallBackToDrive(c *cycle, record metrics.Record) bool {
+	if r.Disk != history.ModelDisk || !hasFailed(record) || !workedAt(c).IsZero() || fault.CheckSimulatedDisks() != nil {
 		return false
 	}
 	r.Disk = history.DriveDisk

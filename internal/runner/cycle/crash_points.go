@@ -61,7 +61,7 @@ func (t *CrashTest) start(ctx context.Context) error {
 		isRecording = true
 		return t.recorder.record()
 	}
-	follow := t.chooseRecorder(ctx)
+	follow := t.chooseRecorder()
 	c.nodes.beforeStart = func(cmd *exec.Cmd) error {
 		if t.hasRecorded { // the hook could disturb a recovery, and nothing follows those starts
 			return nil

@@ -15,7 +15,6 @@ import (
 	"chaosctl/internal/sys/durable"
 	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/nodedisk"
-	"chaosctl/internal/sys/programs"
 	"chaosctl/internal/sys/simdisk/drive"
 	"chaosctl/metrics/history"
 )
@@ -149,7 +148,7 @@ func (m *modelRecorder) load(r *Recording, at Moment, cut durable.Cut) (crashSta
 
 // chooseRecorder selects the drive if the test has one, and otherwise the disk model. The returned function changes the command of each
 // start, so that the hook sees the node's calls.
-func (t *CrashTest) chooseRecorder(ctx context.Context) (follow func(*exec.Cmd) error) {
+func (t *CrashTest) chooseRecorder() (follow func(*exec.Cmd) error) {
 	nodes := t.cycle.nodes
 	dir := filepath.Join(t.cycle.plan.dir(), history.NodeName(0))
 	t.model = durable.New(dir)
@@ -163,10 +162,6 @@ func (t *CrashTest) chooseRecorder(ctx context.Context) (follow func(*exec.Cmd) 
 	t.life = &lifeDriver{
 		cycle: t.cycle, recorder: t.recorder, log: calls.NewLog(dir, t.Elapsed), reader: &crashReader{cycle: t.cycle},
 		elapsed: t.Elapsed, maxGrace: t.options.MaxGrace, began: map[crashplan.Phase]time.Duration{},
-	}
-	if !programs.Has(ctx, diskcalls.Command) {
-		t.model.Blind("this executable cannot filter system calls")
-		return wrap
 	}
 	return func(cmd *exec.Cmd) error {
 		t.hook = nodes.harness.Hooks.Node(0, dir, func(change func(*exec.Cmd) error) { wrap = change })

@@ -136,7 +136,7 @@ func (c *cycle) startNodes(ctx context.Context) error {
 		return err
 	}
 	c.inspector.watchAssertions()
-	c.killer.prepare(ctx)
+	c.killer.prepare()
 	if err := c.faults.prepare(ctx); err != nil {
 		return err
 	}

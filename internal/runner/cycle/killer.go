@@ -45,10 +45,10 @@ type reach struct {
 }
 
 // prepare sets up the watch on files outside the nodes' folders, if the experiment asks for it. Call it before the nodes start.
-func (k *killer) prepare(ctx context.Context) {
+func (k *killer) prepare() {
 	e := k.plan.experiment
 	if e != nil && e.watchesFiles && k.plan.Place.Can(lab.LocalProcesses) {
-		k.outside = profiler.NewOutsideWatch(ctx, k.nodes.all(), k.nodes.harness.Hooks, !e.losesData)
+		k.outside = profiler.NewOutsideWatch(k.nodes.all(), k.nodes.harness.Hooks, !e.losesData)
 	}
 }
 

@@ -41,7 +41,7 @@ func (p *profileRecorder) watchLinks(ctx context.Context) {
 		return
 	}
 	if p.profiler == nil {
-		p.profiler = profiler.New(ctx, p.plan.Place, p.nodes.all(), p.nodes.harness.Hooks)
+		p.profiler = profiler.New(p.plan.Place, p.nodes.all(), p.nodes.harness.Hooks)
 		p.profiler.WatchRequests(ctx, p.nodes.harness.Proxy)
 	}
 	p.profiler.WatchLinks()

@@ -127,8 +127,8 @@ func (f *finishedRun) switchToHostTmp(context.Context) bool {
 	return false
 }
 
-func (f *finishedRun) switchToDrive(ctx context.Context) bool {
-	return f.runner.fallBackToDrive(ctx, f.cycle, f.result.Record)
+func (f *finishedRun) switchToDrive(context.Context) bool {
+	return f.runner.fallBackToDrive(f.cycle, f.result.Record)
 }
 
 // mayBlameHarness reports whether the run has a failure that a hook or the profile could explain. Experiments that lose data or watch

@@ -45,11 +45,11 @@ func StartCoverage(ctx context.Context, nodes []lab.Node, hooks *callhook.Cluste
 		}
 		pids, _ := n.Process().PIDs() // it has none if it has just ended
 		program := programs.Main(pids)
-		if len(program.Own) == 0 || !tracer.IsAvailable(ctx) || tracer.TraceEachOther(pids) {
+		if len(program.Own) == 0 || tracer.TraceEachOther(pids) {
 			continue
 		}
 		task := tracer.Task{Processes: tracer.Identify(pids), Executable: program.ID, Watch: executable.Addresses(program.Own)}
-		watch, err := hooks.Node(i, n.Config().Dir, n.WrapCommand).Watch(ctx, task)
+		watch, err := hooks.Node(i, n.Config().Dir, n.WrapCommand).Watch(task)
 		if err != nil {
 			c.addGap(err.Error())
 			continue

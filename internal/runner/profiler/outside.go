@@ -1,7 +1,6 @@
 package profiler
 
 import (
-	"context"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -11,11 +10,9 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/sys/callhook"
-	"chaosctl/internal/sys/diskcalls"
 	"chaosctl/internal/sys/durable"
 	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/nodepath"
-	"chaosctl/internal/sys/programs"
 )
 
 // maxOutside is the number of files that a warning names.
@@ -33,11 +30,8 @@ type OutsideWatch struct {
 func changingCalls() []string { return []string{filecall.Write, filecall.Sync, filecall.Rename} }
 
 // NewOutsideWatch must precede the start of the nodes.
-func NewOutsideWatch(ctx context.Context, nodes []lab.Node, hooks *callhook.Cluster, watchesReads bool) *OutsideWatch {
+func NewOutsideWatch(nodes []lab.Node, hooks *callhook.Cluster, watchesReads bool) *OutsideWatch {
 	w := &OutsideWatch{changed: map[string]map[string]bool{}}
-	if !programs.Has(ctx, diskcalls.Command) {
-		return w
-	}
 	for i, n := range nodes {
 		if role := n.Config().Roles.Of(i); role.HoldsData && !role.External {
 			hook := hooks.Node(i, n.Config().Dir, n.WrapCommand)

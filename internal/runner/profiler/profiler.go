@@ -36,13 +36,13 @@ type hookedNode struct {
 }
 
 // New returns a profiler for nodes that are local processes. Observing is cheap from the next start of a node on.
-func New(ctx context.Context, place lab.Kind, nodes []lab.Node, hooks *callhook.Cluster) *Profiler {
+func New(place lab.Kind, nodes []lab.Node, hooks *callhook.Cluster) *Profiler {
 	p := &Profiler{seesOnlyRequests: SeesOnlyRequests(place)}
 	for i, n := range nodes {
 		node := hookedNode{Node: n}
-		if config := n.Config(); !p.seesOnlyRequests && config.Roles.Of(i).IsTested() && tracer.IsAvailable(ctx) {
+		if config := n.Config(); !p.seesOnlyRequests && config.Roles.Of(i).IsTested() {
 			node.hook = hooks.Node(i, config.Dir, n.WrapCommand)
-			node.hook.Expect(ctx, callhook.Needs(node.task()))
+			node.hook.Include(callhook.Needs(node.task())...)
 		}
 		p.nodes = append(p.nodes, node)
 	}
@@ -71,10 +71,6 @@ func (p *Profiler) WatchSteps(ctx context.Context, first int) {
 	p.BeginLoad()
 	if p.seesOnlyRequests {
 		p.gaps = append(p.gaps, "no profile of files and functions: the nodes do not run in a sandbox, so they cannot be traced")
-		return
-	}
-	if !tracer.IsAvailable(ctx) {
-		p.gaps = append(p.gaps, "no profile of files: this program lacks the built-in faults, and so the tracer")
 		return
 	}
 	p.active.Store(startStepWatch(ctx, slices.Concat(p.nodes[first:], p.nodes[:first])))

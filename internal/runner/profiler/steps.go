@@ -71,7 +71,7 @@ func (w *stepWatch) watchRunning(ctx context.Context, n hookedNode, armed func()
 	pids, _ := n.Process().PIDs() // it has none if it has just ended
 	task := n.task()
 	task.Processes = tracer.Identify(pids)
-	watch, err := n.hook.Watch(ctx, task)
+	watch, err := n.hook.Watch(task)
 	if err != nil {
 		w.addGap(err.Error())
 		return
@@ -86,7 +86,7 @@ func (w *stepWatch) watchStart(ctx context.Context, n hookedNode, gate *diskcall
 	if run == nil || !w.claim(&w.restarted, n) {
 		return
 	}
-	watch, err := n.hook.WatchStart(ctx, run, n.task())
+	watch, err := n.hook.WatchStart(run, n.task())
 	if err != nil {
 		w.addGap(err.Error())
 		return

@@ -78,7 +78,7 @@ func runEtcd(b *testing.B, isProfiled, hasFilter bool) (c cost) {
 		b.Cleanup(func() { cmd.Process.Kill() })
 		commands = append(commands, cmd)
 		if run := gate.Await(b.Context()); isProfiled {
-			w, err := hook.WatchStart(b.Context(), run, task)
+			w, err := hook.WatchStart(run, task)
 			must(b, err)
 			<-w.Events
 			watches.Go(func() {

@@ -10,7 +10,6 @@ import (
 	"sync/atomic"
 
 	"chaosctl/internal/sys/diskcalls"
-	"chaosctl/internal/sys/programs"
 )
 
 // Key finds the Cluster among the values that the faults of a cluster share.
@@ -72,13 +71,6 @@ func (c *Cluster) IsHolding(number int) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.nodes[number] != nil && c.nodes[number].holds.Load() > 0
-}
-
-// Expect makes the later starts of the node ready for watches that need some calls.
-func (n *Node) Expect(ctx context.Context, calls []string) {
-	if programs.Has(ctx, diskcalls.Command) {
-		n.Include(calls...)
-	}
 }
 
 // FollowAll is Follow for a follower that must see every change of a file. It refuses io_uring, unless the control allows that.

@@ -120,7 +120,7 @@ func withBothMeans(t *testing.T, test func(*testing.T, watcher)) {
 				})
 				task.Processes = tracer.Identify([]int{n.cmd.Process.Pid})
 				task.Dir = n.cmd.Dir
-				w, err := n.Watch(t.Context(), task)
+				w, err := n.Watch(task)
 				must(t, err)
 				t.Cleanup(func() { must(t, w.Close()) })
 				if e := <-w.Events; !e.Armed || w.IsTraced != isTraced {

@@ -1,7 +1,6 @@
 package callhook
 
 import (
-	"context"
 	"sync"
 	"time"
 
@@ -31,12 +30,12 @@ type listener struct {
 // otherEvents is the number of events without steps: armed, sent, and a hit or a refusal.
 const otherEvents = 3
 
-func (n *Node) listen(ctx context.Context, run *diskcalls.Run, task tracer.Task) (_ *tracer.Session, err error) {
+func (n *Node) listen(run *diskcalls.Run, task tracer.Task) (_ *tracer.Session, err error) {
 	l := &listener{
 		node: n, task: task, events: make(chan tracer.Event, otherEvents), closed: make(chan struct{}), steps: filecall.NewSteps(task.Query),
 	}
 	if task.HoldsAfter {
-		if l.holder, err = tracer.StartHolder(ctx); err != nil {
+		if l.holder, err = tracer.StartHolder(); err != nil {
 			return nil, err
 		}
 	}

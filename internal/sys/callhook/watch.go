@@ -1,7 +1,6 @@
 package callhook
 
 import (
-	"context"
 	"slices"
 	"sync"
 
@@ -37,28 +36,28 @@ func canListen(run *diskcalls.Run, task tracer.Task) bool {
 }
 
 // Watch begins a task on the processes that run. A nil Node traces them.
-func (n *Node) Watch(ctx context.Context, task tracer.Task) (Watch, error) {
+func (n *Node) Watch(task tracer.Task) (Watch, error) {
 	if n == nil {
-		return new(Node).watch(ctx, nil, task, false)
+		return new(Node).watch(nil, task, false)
 	}
-	return n.watch(ctx, n.Newest(), task, false)
+	return n.watch(n.Newest(), task, false)
 }
 
 // WatchStart begins a task on a run that waits at a gate.
-func (n *Node) WatchStart(ctx context.Context, run *diskcalls.Run, task tracer.Task) (Watch, error) {
+func (n *Node) WatchStart(run *diskcalls.Run, task tracer.Task) (Watch, error) {
 	task.Processes = tracer.Identify([]int{run.PID})
-	return n.watch(ctx, run, task, true)
+	return n.watch(run, task, true)
 }
 
-func (n *Node) watch(ctx context.Context, run *diskcalls.Run, task tracer.Task, isStart bool) (Watch, error) {
+func (n *Node) watch(run *diskcalls.Run, task tracer.Task, isStart bool) (Watch, error) {
 	if canListen(run, task) {
-		session, err := n.listen(ctx, run, task)
+		session, err := n.listen(run, task)
 		return Watch{Session: session}, err
 	}
 	if n.avoidsTracer {
 		return Watch{Session: refused("it has failed under the tracer")}, nil
 	}
-	session, err := tracer.Start(ctx, task)
+	session, err := tracer.Start(task)
 	if err != nil {
 		return Watch{}, err
 	}

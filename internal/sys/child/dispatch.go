@@ -7,8 +7,6 @@ import (
 	"slices"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/programs"
 	"chaosctl/internal/sys/userenv"
 )
 
@@ -37,8 +35,6 @@ func Dispatch(all []cluster.Program, args []string, stdin io.Reader, stdout, std
 	}
 	ctx, stop := stopContext()
 	defer stop()
-	names := each.Map(all, func(p cluster.Program) string { return p.Name })
-	ctx = programs.With(ctx, names...)
 	if err := all[i].Main(ctx, args[2:], stdin, stdout); err != nil {
 		if own, ok := errors.AsType[statusError](err); ok {
 			return own.ChildStatus(), true

@@ -1,7 +1,6 @@
 package diskcalls
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -12,24 +11,13 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/cluster"
 	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/filecall"
-	"chaosctl/internal/sys/programs"
 	"chaosctl/internal/sys/seccomp"
 )
 
 // Command is the hidden command of chaosctl that calls Exec.
 const Command = "filter-system-calls"
-
-// Self returns the command of another program of a fault. An executable that dispatches its child processes by hand may know only
-// Command, and faults.ExecFiltered then passes the others on.
-func Self(ctx context.Context, name string, args ...string) *exec.Cmd {
-	if !programs.Has(ctx, name) && programs.Has(ctx, Command) {
-		return cluster.Self(Command, append([]string{name}, args...)...)
-	}
-	return cluster.Self(name, args...)
-}
 
 // matches returns the system calls behind some calls. Observers need only those opens that may change a file.
 func matches(observed, required []string) (all []seccomp.Match) {

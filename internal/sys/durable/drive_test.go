@@ -14,7 +14,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/internal/sys/durable"
-	"chaosctl/internal/sys/programs"
 	"chaosctl/internal/sys/simdisk"
 	"chaosctl/internal/sys/simdisk/drive"
 	"chaosctl/test/needs"
@@ -165,7 +164,7 @@ func lostFacts(before, after map[fact]string) map[fact]bool {
 func lostOnDrive(t *testing.T, pool *simdisk.Pool, steps []string) map[fact]bool {
 	t.Helper()
 	dir := t.TempDir()
-	disk, err := pool.Create(t.Context(), dir)
+	disk, err := pool.Create(dir)
 	must(t, err)
 	defer disk.Close()
 	must(t, scriptCommand(t, dir, strings.Split(firstFiles, ";")).Run())
@@ -200,7 +199,7 @@ func lostOnModel(t *testing.T, steps []string) map[string]map[fact]bool {
 // TestModelLosesWhatTheDriveLoses allows the model to lose more, as other file systems do, but nothing of a synced file.
 func TestModelLosesWhatTheDriveLoses(t *testing.T) {
 	needs.Disks(t)
-	pool, err := simdisk.NewPool(programs.With(t.Context(), simdisk.Program().Name))
+	pool, err := simdisk.NewPool(t.Context())
 	must(t, err)
 	defer pool.Close()
 	losses := 0

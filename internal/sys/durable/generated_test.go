@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"chaosctl/internal/sys/durable"
-	"chaosctl/internal/sys/programs"
 	"chaosctl/internal/sys/simdisk"
 	"chaosctl/internal/sys/simdisk/drive"
 	"chaosctl/test/needs"
@@ -303,7 +302,7 @@ func TestSyncedDataSurvivesInTheModel(t *testing.T) {
 // TestSyncedDataSurvivesOnTheDrive shows that real ext4 keeps the same promises, for the same programs.
 func TestSyncedDataSurvivesOnTheDrive(t *testing.T) {
 	needs.Disks(t)
-	pool, err := simdisk.NewPool(programs.With(t.Context(), simdisk.Program().Name))
+	pool, err := simdisk.NewPool(t.Context())
 	must(t, err)
 	defer pool.Close()
 	losses := 0
@@ -311,7 +310,7 @@ func TestSyncedDataSurvivesOnTheDrive(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			p := generate(seed)
 			dir := t.TempDir()
-			disk, err := pool.Create(t.Context(), dir)
+			disk, err := pool.Create(dir)
 			must(t, err)
 			defer disk.Close()
 			must(t, scriptCommand(t, dir, strings.Split(installed, ";")).Run())

@@ -26,13 +26,14 @@ import (
 	"chaosctl/internal/sys/diskcalls"
 	"chaosctl/internal/sys/durable"
 	"chaosctl/internal/sys/filecall"
+	"chaosctl/internal/sys/simdisk"
 )
 
 // scriptEnv makes the test binary a node. It contains the steps of each thread, as JSON.
 const scriptEnv = "DURABLE_TEST_SCRIPT"
 
 func TestMain(m *testing.M) {
-	programs := []cluster.Program{fault.FilterProgram(), fault.DiskProgram()}
+	programs := []cluster.Program{fault.FilterProgram(), simdisk.Program()}
 	if status, isChild := child.Dispatch(programs, os.Args, os.Stdin, os.Stdout, os.Stderr); isChild {
 		syscall.Exit(status) // with the race detector, os.Exit takes a second
 	}

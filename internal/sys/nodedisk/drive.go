@@ -60,21 +60,15 @@ func (d *mounted) Restore(node int) (o Outcome, err error) {
 		o.Facts[appendsTorn] = int64(len(torn))
 	}
 	keyed.mark(o.Unsynced)
-	if d.IsSimulated() {
-		o.Facts[sectorsLost] = int64(d.loss.Lost)
-		o.Facts[sectorsKept] = int64(d.loss.Kept)
-	} else {
-		o.Limit = "the disks had no write cache, which needs " + simdisk.FUSEDevice + ": writes with O_DIRECT survive without a flush"
-	}
+	o.Facts[sectorsLost] = int64(d.loss.Lost)
+	o.Facts[sectorsKept] = int64(d.loss.Kept)
 	return o, err
 }
 
 // remount reports whether a file that was not synced is lost.
 func (d *mounted) remount() (isLost bool, err error) {
 	unsynced := filepath.Join(d.dir, ".unsynced")
-	if err := os.WriteFile(unsynced, nil, 0o600); err != nil && !d.IsSimulated() { // another fault may have broken the disk
-		return false, err
-	}
+	_ = os.WriteFile(unsynced, nil, 0o600) // another fault may have broken the disk
 	if err := d.Disk.Restore(); err != nil {
 		return false, err
 	}
@@ -86,9 +80,4 @@ func (d *mounted) remount() (isLost bool, err error) {
 
 func (d *mounted) Fill() (filler io.Closer, bytes int64, err error) { return d.Disk.Fill() }
 
-func (d *mounted) Drive() diskcalls.Drive {
-	if d.IsSimulated() {
-		return d.Disk
-	}
-	return nil
-}
+func (d *mounted) Drive() diskcalls.Drive { return d.Disk }

@@ -1,6 +1,7 @@
 package nodedisk
 
 import (
+	"errors"
 	"io"
 	"time"
 
@@ -78,7 +79,9 @@ func (d *modelled) Restore(node int) (Outcome, error) {
 
 func (d *modelled) Suspend() (resume func()) { return func() {} }
 
-func (d *modelled) Fill() (filler io.Closer, bytes int64, err error) { return nil, 0, simdisk.ErrPlain }
+func (d *modelled) Fill() (filler io.Closer, bytes int64, err error) {
+	return nil, 0, errors.New("it needs a simulated disk, and so root and " + simdisk.FUSEDevice)
+}
 
 func (d *modelled) HasAborted() bool { return false }
 

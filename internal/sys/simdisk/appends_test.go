@@ -12,7 +12,7 @@ import (
 )
 
 func TestOnlyUnsyncedAppendsTear(t *testing.T) {
-	disk, dir := newDisk(t, true)
+	disk, dir := newDisk(t)
 	synced, unsynced := bytes.Repeat([]byte("s"), 700), bytes.Repeat([]byte("u"), 5000)
 	for seed := range uint64(3) {
 		file := newLog(t, dir, 0, 0)
@@ -34,7 +34,7 @@ func TestOnlyUnsyncedAppendsTear(t *testing.T) {
 }
 
 func TestRuleOutlastsAPowerCut(t *testing.T) {
-	disk, dir := newDisk(t, true)
+	disk, dir := newDisk(t)
 	_, err := disk.Apply(drive.Rule{Operation: drive.Write, Errno: unix.EIO})
 	must(t, err)
 	resume := disk.Suspend()

@@ -1,9 +1,7 @@
 package simdisk
 
 import (
-	"errors"
 	"fmt"
-	"os"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -25,17 +23,13 @@ const (
 	mountOptions   = commitInterval + ",noauto_da_alloc,noinit_itable,data=ordered,dioread_lock,discard,errors=remount-ro"
 )
 
-// ErrPlain reports that a disk has no simulated drive.
-var ErrPlain = errors.New("it needs a simulated disk, and so root and " + FUSEDevice)
-
 // Disk is mounted on a directory until Close. It is safe for concurrent use.
 type Disk struct {
-	dir    string
-	pool   *Pool
-	memory *os.File // of a plain disk
+	dir  string
+	pool *Pool
 
 	calling sync.Mutex // guards drive
-	drive   uint64     // of a simulated disk; each mount has a new one
+	drive   uint64     // each mount has a new one
 
 	mu        sync.Mutex // held while the mount changes
 	mounted   bool
@@ -46,13 +40,7 @@ type Disk struct {
 	failedSyncs     failedSyncs
 }
 
-// IsSimulated reports whether the disk has a simulated drive.
-func (d *Disk) IsSimulated() bool { return d.pool.server != nil }
-
 func (d *Disk) call(request drive.Request) (drive.Response, error) {
-	if !d.IsSimulated() {
-		return drive.Response{}, ErrPlain
-	}
 	d.calling.Lock()
 	defer d.calling.Unlock()
 	request.Drive = d.drive
@@ -91,10 +79,8 @@ func (d *Disk) unmount() error {
 	if !d.mounted {
 		return nil
 	}
-	err := d.onRoot(func(fd int) error { return unix.IoctlSetPointerInt(fd, shutdownRequest, shutdownWithoutLogFlush) })
-	if err != nil && !d.IsSimulated() { // the next mount of a simulated disk has another drive
-		return fmt.Errorf("shut down the file system of %s: %w", d.dir, err)
-	}
+	// A failure does no harm, because the next mount has another drive.
+	_ = d.onRoot(func(fd int) error { return unix.IoctlSetPointerInt(fd, shutdownRequest, shutdownWithoutLogFlush) })
 	if err := unix.Unmount(d.dir, unix.MNT_DETACH); err != nil {
 		return fmt.Errorf("unmount %s: %w", d.dir, err)
 	}
@@ -123,34 +109,18 @@ func (d *Disk) Arm() error {
 // Freeze is the moment of a power cut: it decides what Restore will find. Requests wait until Thaw, so that the node can be killed
 // before it learns anything more.
 func (d *Disk) Freeze(wait time.Duration, tear drive.Tear) (drive.Loss, error) {
-	if !d.IsSimulated() {
-		return drive.Loss{}, nil
-	}
 	response, err := d.call(drive.Request{Verb: drive.Freeze, Wait: wait, Tear: tear})
 	return response.Loss, err
 }
 
 // Thaw answers the requests that wait since Freeze, so that a killed process can end.
 func (d *Disk) Thaw() error {
-	if !d.IsSimulated() {
-		return nil
-	}
 	_, err := d.call(drive.Request{Verb: drive.Thaw})
 	return err
 }
 
 // Restore mounts the disk again, as the last Freeze has left it. The node must have ended.
-func (d *Disk) Restore() error {
-	if d.IsSimulated() {
-		return d.replaceDrive(drive.Request{Verb: drive.Restore})
-	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if err := d.unmount(); err != nil {
-		return err
-	}
-	return d.mount(int(d.memory.Fd()))
-}
+func (d *Disk) Restore() error { return d.replaceDrive(drive.Request{Verb: drive.Restore}) }
 
 // Load mounts the disk again, with other contents.
 func (d *Disk) Load(contents drive.Blocks) error {
@@ -216,11 +186,5 @@ func (d *Disk) Close() error {
 		d.Suspend()
 		_ = d.Thaw() // if the server has ended, no request waits
 	}
-	if err := d.unmount(); err != nil {
-		return err
-	}
-	if d.memory != nil {
-		_ = d.memory.Close()
-	}
-	return nil
+	return d.unmount()
 }

@@ -15,7 +15,6 @@ import (
 	"go.uber.org/goleak"
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/programs"
 	"chaosctl/internal/sys/simdisk"
 	"chaosctl/internal/sys/simdisk/drive"
 	"chaosctl/test/needs"
@@ -67,20 +66,15 @@ func write(dir string, count int) error {
 	return nil
 }
 
-func newDisk(t testing.TB, isSimulated bool) (*simdisk.Disk, string) {
+func newDisk(t testing.TB) (*simdisk.Disk, string) {
 	t.Helper()
 	needs.Disks(t)
 	dir := filepath.Join(t.TempDir(), "data")
 	must(t, os.Mkdir(dir, 0o755))
-	ctx := t.Context()
-	if isSimulated {
-		ctx = programs.With(ctx, simdisk.Program().Name)
-		must(t, simdisk.CheckSimulation(ctx))
-	}
-	pool, err := simdisk.NewPool(ctx)
+	pool, err := simdisk.NewPool(t.Context())
 	must(t, err)
 	t.Cleanup(pool.Close)
-	disk, err := pool.Create(ctx, dir)
+	disk, err := pool.Create(dir)
 	must(t, err)
 	t.Cleanup(func() { must(t, disk.Close()) })
 	return disk, dir
@@ -101,12 +95,7 @@ func cutPower(t *testing.T, disk *simdisk.Disk, tear drive.Tear) drive.Loss {
 }
 
 func TestPowerCutKeepsExactlyWhatWasSynced(t *testing.T) {
-	t.Run("simulated", func(t *testing.T) { checkPowerCuts(t, true) })
-	t.Run("plain", func(t *testing.T) { checkPowerCuts(t, false) })
-}
-
-func checkPowerCuts(t *testing.T, isSimulated bool) {
-	disk, dir := newDisk(t, isSimulated)
+	disk, dir := newDisk(t)
 	for count := range 20 {
 		writer := exec.Command("/proc/self/exe")
 		writer.Env = append(os.Environ(), fmt.Sprintf("%s=%d %s", writerEnv, count, dir))
@@ -160,7 +149,7 @@ func lines(t *testing.T, dir, name string) int {
 }
 
 func TestCloseLeavesNothingBehind(t *testing.T) {
-	disk, dir := newDisk(t, true)
+	disk, dir := newDisk(t)
 	if err := os.WriteFile(filepath.Join(dir, "file"), []byte("content"), 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,6 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/programs"
 	"chaosctl/internal/sys/simdisk"
 	"chaosctl/internal/sys/simdisk/drive"
 	"chaosctl/test/needs"
@@ -50,7 +49,7 @@ func contents(t *testing.T, dir string) []byte {
 }
 
 func TestDirectWritesNeedAFlush(t *testing.T) {
-	disk, dir := newDisk(t, true)
+	disk, dir := newDisk(t)
 	survivors := func(tear drive.Tear) []byte {
 		_, err := newLog(t, dir, 16, unix.O_DIRECT).WriteAt(filled(t, 16*block, 'x'), 0)
 		must(t, err)
@@ -73,7 +72,7 @@ func TestDirectWritesNeedAFlush(t *testing.T) {
 }
 
 func TestKernelForgetsAFailedWrite(t *testing.T) {
-	disk, dir := newDisk(t, true)
+	disk, dir := newDisk(t)
 	file := newLog(t, dir, 2, 0)
 	remove, err := disk.Apply(drive.Rule{Operation: drive.Write, First: 1, Count: 1, Errno: unix.EIO})
 	must(t, err)
@@ -98,7 +97,7 @@ func TestWriteThatIsRepeatedAfterAnErrorSurvives(t *testing.T) {
 	needSoundKernel(t)
 	for name, reserved := range map[string]int64{"append": 0, "fallocate": 8 * block} {
 		t.Run(name, func(t *testing.T) {
-			disk, dir := newDisk(t, true)
+			disk, dir := newDisk(t)
 			file := newLog(t, dir, 0, 0)
 			if reserved > 0 {
 				must(t, errors.Join(unix.Fallocate(int(file.Fd()), 0, 0, reserved), file.Sync()))
@@ -122,7 +121,7 @@ func TestWriteThatIsRepeatedAfterAnErrorSurvives(t *testing.T) {
 }
 
 func TestReadsFail(t *testing.T) {
-	disk, dir := newDisk(t, true)
+	disk, dir := newDisk(t)
 	file := newLog(t, dir, 1, 0)
 	disk.DropCaches()
 	remove, err := disk.Apply(drive.Rule{Operation: drive.Read, Errno: unix.EIO})
@@ -137,7 +136,7 @@ func TestReadsFail(t *testing.T) {
 }
 
 func TestOneSyncIsOneOperation(t *testing.T) {
-	disk, dir := newDisk(t, true)
+	disk, dir := newDisk(t)
 	file := newLog(t, dir, 0, unix.O_DSYNC)
 	remove, err := disk.Apply(drive.Rule{Operation: drive.Sync, First: 2, Count: 1, Delay: 30 * time.Millisecond})
 	must(t, err)
@@ -152,7 +151,7 @@ func TestOneSyncIsOneOperation(t *testing.T) {
 }
 
 func TestFillLeavesNoSpace(t *testing.T) {
-	disk, dir := newDisk(t, true)
+	disk, dir := newDisk(t)
 	filler, _, err := disk.Fill()
 	must(t, err)
 	write := func() error { return os.WriteFile(filepath.Join(dir, "more"), filled(t, 2*block, 'x'), 0o600) }
@@ -163,7 +162,7 @@ func TestFillLeavesNoSpace(t *testing.T) {
 }
 
 func TestRecordingHasTheStateBeforeEachFlush(t *testing.T) {
-	disk, dir := newDisk(t, true)
+	disk, dir := newDisk(t)
 	file := newLog(t, dir, 3, 0)
 	end, err := disk.Record()
 	must(t, err)
@@ -184,38 +183,24 @@ func TestRecordingHasTheStateBeforeEachFlush(t *testing.T) {
 	}
 }
 
-// BenchmarkSyncedWrite compares the simulated drive with a loop device on plain memory, in turns.
 func BenchmarkSyncedWrite(b *testing.B) {
-	for _, appends := range []bool{false, true} {
-		b.Run(map[bool]string{false: "overwrite", true: "append"}[appends], func(b *testing.B) {
-			var files [2]*os.File
-			var took [2]time.Duration
-			for i := range files {
-				_, dir := newDisk(b, i == 1)
-				files[i] = newLog(b, dir, 1, 0)
-			}
+	for name, step := range map[string]int64{"overwrite": 0, "append": block} {
+		b.Run(name, func(b *testing.B) {
+			_, dir := newDisk(b)
+			file := newLog(b, dir, 1, 0)
 			data, offset := filled(b, block, 'x'), int64(0)
 			for b.Loop() {
-				for i, file := range files {
-					began := time.Now()
-					_, err := file.WriteAt(data, offset)
-					must(b, errors.Join(err, unix.Fdatasync(int(file.Fd()))))
-					took[i] += time.Since(began)
-				}
-				if appends {
-					offset += block
-				}
+				_, err := file.WriteAt(data, offset)
+				must(b, errors.Join(err, unix.Fdatasync(int(file.Fd()))))
+				offset += step
 			}
-			b.ReportMetric(float64(took[0].Microseconds())/float64(b.N), "µs/plain")
-			b.ReportMetric(float64(took[1].Microseconds())/float64(b.N), "µs/simulated")
-			b.ReportMetric(took[1].Seconds()/took[0].Seconds(), "ratio")
 		})
 	}
 }
 
 func TestFileStaysReadableAfterAFailedAppend(t *testing.T) {
 	needSoundKernel(t)
-	disk, dir := newDisk(t, true)
+	disk, dir := newDisk(t)
 	file := newLog(t, dir, 0, 0)
 	remove, err := disk.Apply(drive.Rule{Operation: drive.Write, Errno: unix.EIO})
 	must(t, err)
@@ -240,7 +225,7 @@ func needSoundKernel(t *testing.T) {
 	t.Helper()
 	needs.Disks(t)
 	parent := t.TempDir()
-	keeps, err := simdisk.KeepsSyncsAfterErrors(programs.With(t.Context(), simdisk.Program().Name), parent)
+	keeps, err := simdisk.KeepsSyncsAfterErrors(t.Context(), parent)
 	must(t, errors.Join(err, os.Remove(parent))) // the proof must leave it empty
 	if !keeps {
 		t.Skip("needs a kernel that keeps synced data after an error")
@@ -250,7 +235,7 @@ func needSoundKernel(t *testing.T) {
 // With dioread_lock, a block belongs to a file even if its first write fails.
 func TestFailedWriteExposesNoDeletedData(t *testing.T) {
 	needSoundKernel(t)
-	disk, dir := newDisk(t, true)
+	disk, dir := newDisk(t)
 	for _, blocks := range []int{1, 3, 16, 64, 600} {
 		old := filepath.Join(dir, "log")
 		must(t, errors.Join(os.WriteFile(old, filled(t, blocks*block, 'o'), 0o600), disk.Sync()))

@@ -18,8 +18,9 @@ func TestDiskWithoutDeviceFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	d := &Disk{dir: t.TempDir(), pool: &Pool{}, memory: memory}
-	defer d.Close()
+	defer memory.Close()
+	d := &Disk{dir: t.TempDir()}
+	defer d.unmount()
 	devices := t.TempDir()
 	device, err := attach(int(memory.Fd()), devices)
 	if err != nil {

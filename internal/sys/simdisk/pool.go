@@ -16,20 +16,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/programs"
 	"chaosctl/internal/sys/simdisk/drive"
 )
-
-// CheckSimulation returns an error if this process cannot simulate drives.
-func CheckSimulation(ctx context.Context) error {
-	if err := CheckAccess(); err != nil {
-		return err
-	}
-	if !programs.Has(ctx, programName) {
-		return fmt.Errorf("this executable does not run the command %s", programName)
-	}
-	return nil
-}
 
 // CheckAccess returns an error if this user lacks a right, a device or a program that simulated drives need.
 func CheckAccess() error {
@@ -51,17 +39,17 @@ func CheckAccess() error {
 
 // Pool creates disks. It is safe for concurrent use.
 type Pool struct {
-	server *server // nil for plain disks
+	server *server
 	layout drive.Layout
 	empty  drive.Blocks
 }
 
-// NewPool returns a pool of simulated drives. If CheckSimulation fails, its disks are plain memory instead. They have no cache, so
-// a power cut removes only what the kernel has not written, and they can do nothing else.
+// NewPool returns a pool of simulated drives. It fails if CheckAccess does.
 func NewPool(ctx context.Context) (r *Pool, err error) {
-	if r = (&Pool{}); CheckSimulation(ctx) != nil {
-		return r, nil //nolint:nilerr // plain disks need no simulation
+	if err := CheckAccess(); err != nil {
+		return nil, err
 	}
+	r = &Pool{}
 	if r.server, err = startServer(); err != nil {
 		return nil, err
 	}
@@ -73,13 +61,9 @@ func NewPool(ctx context.Context) (r *Pool, err error) {
 }
 
 // Create mounts an empty disk on a directory.
-func (r *Pool) Create(ctx context.Context, dir string) (d *Disk, err error) {
+func (r *Pool) Create(dir string) (d *Disk, err error) {
 	d = &Disk{dir: dir, pool: r}
-	if r.server != nil {
-		err = d.Load(r.empty)
-	} else if d.memory, err = format(ctx); err == nil {
-		err = d.mount(int(d.memory.Fd()))
-	}
+	err = d.Load(r.empty)
 	if err == nil {
 		err = os.Remove(filepath.Join(dir, "lost+found")) // many servers refuse a directory with files
 	}
@@ -93,8 +77,4 @@ func (r *Pool) Create(ctx context.Context, dir string) (d *Disk, err error) {
 }
 
 // Close ends the drives. Close their disks first.
-func (r *Pool) Close() {
-	if r.server != nil {
-		r.server.close()
-	}
-}
+func (r *Pool) Close() { r.server.close() }

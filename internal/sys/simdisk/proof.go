@@ -29,7 +29,7 @@ func KeepsSyncsAfterErrors(ctx context.Context, parent string) (keeps bool, err 
 		return false, err
 	}
 	defer pool.Close()
-	disk, err := pool.Create(ctx, dir)
+	disk, err := pool.Create(dir)
 	if err != nil {
 		return false, err
 	}

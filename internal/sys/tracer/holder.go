@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/diskcalls"
+	"chaosctl/cluster"
 )
 
 const holderProgram = "hold-thread"
@@ -34,8 +34,8 @@ type holderReport struct {
 }
 
 // StartHolder starts the process of a holder. It also ends with this process.
-func StartHolder(ctx context.Context) (*Holder, error) {
-	cmd := diskcalls.Self(ctx, holderProgram)
+func StartHolder() (*Holder, error) {
+	cmd := cluster.Self(holderProgram)
 	stdin, stdout, err := startWithPipes(cmd)
 	if err != nil {
 		return nil, err

@@ -20,10 +20,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/sys/diskcalls"
 	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/procs"
-	"chaosctl/internal/sys/programs"
 )
 
 const tracerProgram = "trace-node"
@@ -32,9 +30,6 @@ const tracerProgram = "trace-node"
 func Programs() []cluster.Program {
 	return []cluster.Program{{Name: tracerProgram, Main: serve}, {Name: holderProgram, Main: holdThreads}}
 }
-
-// IsAvailable reports whether this executable has the Programs.
-func IsAvailable(ctx context.Context) bool { return programs.Has(ctx, tracerProgram) }
 
 // Executable identifies the file of a program.
 type Executable struct {
@@ -124,9 +119,9 @@ type Session struct {
 const detachTimeout = 2 * time.Second
 
 // Start starts a tracer. It also detaches if this process ends.
-func Start(ctx context.Context, task Task) (*Session, error) {
+func Start(task Task) (*Session, error) {
 	const stderrLines = 10
-	cmd, stderr := diskcalls.Self(ctx, tracerProgram), cluster.NewTail(stderrLines)
+	cmd, stderr := cluster.Self(tracerProgram), cluster.NewTail(stderrLines)
 	cmd.Stderr = stderr
 	stdin, stdout, err := startWithPipes(cmd)
 	if err != nil {

@@ -82,7 +82,7 @@ func (p tracee) attach(task tracer.Task) *tracer.Session {
 	id, _ := procs.Identify(p.cmd.Process.Pid)
 	task.Processes, task.Dir = []procs.ID{id}, p.cmd.Dir
 	task.Executable, _ = tracer.ExecutableOf(id.PID)
-	s, err := tracer.Start(p.t.Context(), task)
+	s, err := tracer.Start(task)
 	must(p.t, err)
 	p.t.Cleanup(func() { s.Close() })
 	return s

@@ -113,7 +113,7 @@ func (c *crashCycle) run(ctx context.Context, r *cycle.Runner, number int) (err 
 		r.Settings.Concurrency = min(r.Settings.Concurrency, r.Settings.Writes)
 		r.Settings.Writes += laterWrites(r.Settings.Writes) + cycle.ReopeningOperations
 	}
-	mayUseDrive := (stored == nil || !stored.IsModelled()) && fault.CheckSimulatedDisks(ctx) == nil
+	mayUseDrive := (stored == nil || !stored.IsModelled()) && fault.CheckSimulatedDisks() == nil
 	switch {
 	case stored != nil && !stored.IsModelled():
 		err = &cycle.GapError{Reason: "the recording is one of a drive"}
@@ -158,7 +158,7 @@ func (c *crashCycle) runOnDrive(ctx context.Context, r *cycle.Runner, number int
 		return err
 	}
 	defer pool.Close()
-	disk, err := pool.Create(ctx, dir)
+	disk, err := pool.Create(dir)
 	if err != nil {
 		return err
 	}
