@@ -53,7 +53,7 @@ func TestHistoriesAreListedByFaultAndCycle(t *testing.T) {
 	writeHistory(t, dir, "partition-2", 2, "d") // the second variant of a fault
 	writeHistory(t, dir, "../../outside", 1, "e")
 	writeHistory(t, dir, "partition", 10, "replaced")
-	if err := os.WriteFile(filepath.Join(dir, reports.HistoryDir, ".writing-1.hist.gz"), nil, 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, reports.HistoryDir, ".pause-c2.hist.gz123"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	diff(t, []string{

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/internal/input/clip"
 	"chaosctl/internal/metrics/problem"
 	"chaosctl/metrics"
 	"chaosctl/reports/internal/repetition"
@@ -191,5 +192,5 @@ func shorten(text string) string {
 	if len(text) <= maxMarkdownText {
 		return text
 	}
-	return strings.ToValidUTF8(text[:maxMarkdownText], "") + "…"
+	return clip.Head(text, maxMarkdownText) + "…"
 }

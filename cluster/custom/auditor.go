@@ -10,6 +10,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/custom/internal/request"
+	"chaosctl/internal/input/clip"
 	"chaosctl/internal/input/unreadable"
 	"chaosctl/metrics/history"
 )
@@ -133,7 +134,7 @@ func (a auditor) fetch(ctx context.Context, from sender, r *request.Request, c r
 func (a auditor) evaluationOf(ctx context.Context, got request.Response, mustSucceed bool) history.Evaluation {
 	shown := cmp.Or(strings.TrimSpace(got.Text), strings.TrimSpace(got.Stderr), got.Result.Body)
 	shown = a.redactor.LearnedText(shown[:min(len(shown), 2*maxShownResponse)]) // a secret that is cut would not be found later
-	e := history.Evaluation{Holds: got.IsOK(), Detail: strings.ToValidUTF8(shown[:min(len(shown), maxShownResponse)], "")}
+	e := history.Evaluation{Holds: got.IsOK(), Detail: clip.Head(shown, maxShownResponse)}
 	isBroken := request.IsFailure(got.Rejection) || mustSucceed && request.IsFailure(got.Err())
 	if e.Holds || isBroken {
 		return e

@@ -11,6 +11,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/custom/internal/request"
+	"chaosctl/internal/input/clip"
 	"chaosctl/metrics/history"
 )
 
@@ -87,5 +88,5 @@ var colorCode = regexp.MustCompile("\x1b\\[[0-9;]*[A-Za-z]")
 // endOf returns the end of a driver's output. Test tools say last why they fail.
 func endOf(output string) string {
 	output = strings.TrimSpace(colorCode.ReplaceAllString(output, ""))
-	return strings.ToValidUTF8(output[max(0, len(output)-maxShownResponse):], "")
+	return clip.Tail(output, maxShownResponse)
 }

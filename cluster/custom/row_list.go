@@ -11,6 +11,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/custom/internal/jq"
 	"chaosctl/cluster/custom/internal/request"
+	"chaosctl/internal/input/clip"
 )
 
 // rowsOf returns the rows in a response to read_all: an object with the values by their keys, or a list of objects with the fields key
@@ -44,7 +45,7 @@ func rowsOf(ctx context.Context, got request.Response, prefix string) ([]cluster
 			object, _ := element.(map[string]any)
 			if key, hasKey := object["key"].(string); !isRow(object) && (!hasKey || isOwn(key)) {
 				text, _ := json.Marshal(element)
-				return nil, errors.New("read_all must find an object with all values by key, or objects with key and value, not " + string(text[:min(len(text), 100)]))
+				return nil, errors.New("read_all must find an object with all values by key, or objects with key and value, not " + clip.Head(string(text), 100))
 			}
 			row := cluster.Row{ID: jq.Text(object["key"]), Value: jq.Text(object["value"])}
 			if isOwn(row.ID) {

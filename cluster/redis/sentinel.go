@@ -14,6 +14,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/google/renameio/v2"
+
 	"chaosctl/cluster"
 )
 
@@ -106,15 +108,7 @@ func writeSentinelConfig(n cluster.NodeConfig, primary int) (path string, err er
 
 // replaceFile leaves the old or the new text after a power cut. An empty configuration would look like a failure of Redis.
 func replaceFile(path, text string) error {
-	file, err := os.OpenFile(path+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC|os.O_SYNC, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = file.WriteString(text)
-	if err := errors.Join(err, file.Close()); err != nil {
-		return err
-	}
-	return os.Rename(file.Name(), path)
+	return renameio.WriteFile(path, []byte(text), 0o600, renameio.WithTempDir(filepath.Dir(path)))
 }
 
 func sentinelID(node int) string {

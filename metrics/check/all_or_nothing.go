@@ -1,6 +1,7 @@
 package check
 
 import (
+	"chaosctl/internal/input/clip"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
@@ -31,9 +32,9 @@ func allOrNothing(x *Cycle) metrics.Finding {
 		if e.Kind() == "" {
 			continue
 		}
-		operation := clean(e.Operation, maxName)
+		operation := clip.Line(e.Operation, maxName)
 		difference := metrics.NewDatabaseDifference(x.History, e)
-		f := failSeenAt(e.Ended, []int{e.Index}, clean(difference.String(), maxDefinition))
+		f := failSeenAt(e.Ended, []int{e.Index}, clip.Line(difference.String(), maxDefinition))
 		f.Title = operation + " is " + string(e.Kind())
 		f.Signature = metrics.Signature(string(e.Kind()) + ": " + operation)
 		return f

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"chaosctl/internal/input/clip"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
@@ -31,7 +32,7 @@ func serviceAssertions(x *Cycle) metrics.Finding {
 	key := func(a history.Assertion) [2]string { return [2]string{a.Kind, a.Message} }
 	for _, n := range x.Assertions {
 		if n.Error != "" {
-			f = Inconclusive("not all assertions of %s were read: %s", x.Roles.Label(n.Node), clean(n.Error, maxAssertionQuote))
+			f = Inconclusive("not all assertions of %s were read: %s", x.Roles.Label(n.Node), clip.Line(n.Error, maxAssertionQuote))
 		}
 		for _, a := range n.Reported {
 			if !a.Broken {
@@ -47,7 +48,7 @@ func serviceAssertions(x *Cycle) metrics.Finding {
 	}
 	var quotes []string
 	for _, a := range broken[:min(len(broken), maxQuotedAssertions)] {
-		quotes = append(quotes, fmt.Sprintf("%s broke %s", x.Roles.Labels(nodes[key(a)]), clean(a.String(), maxAssertionQuote)))
+		quotes = append(quotes, fmt.Sprintf("%s broke %s", x.Roles.Labels(nodes[key(a)]), clip.Line(a.String(), maxAssertionQuote)))
 	}
 	return withNumber(metrics.Finding{Verdict: metrics.Fail, Gating: true, Reason: strings.Join(quotes, "; ")}, "assertions", len(broken))
 }

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"strings"
 
+	"chaosctl/internal/input/clip"
 	"chaosctl/metrics"
 )
 
@@ -55,9 +56,9 @@ func (c Checker) Validate() error {
 		problem = "its name is reserved"
 	case strings.TrimSpace(c.Definition) == "":
 		problem = "it needs a definition: one sentence that says when its property holds"
-	case clean(c.Definition, maxDefinition) != c.Definition, clean(c.Decisive.Note, maxDefinition) != c.Decisive.Note:
+	case clip.Line(c.Definition, maxDefinition) != c.Definition, clip.Line(c.Decisive.Note, maxDefinition) != c.Decisive.Note:
 		problem = fmt.Sprintf("its definition and its note must each be one line of at most %d bytes", maxDefinition)
-	case clean(c.Title, maxTitle) != c.Title, clean(string(c.Signature), maxTitle) != string(c.Signature):
+	case clip.Line(c.Title, maxTitle) != c.Title, clip.Line(string(c.Signature), maxTitle) != string(c.Signature):
 		problem = fmt.Sprintf("its title and its signature must each be one line of at most %d bytes", maxTitle)
 	case c.Guarantee != "" && !word.MatchString(c.Guarantee):
 		problem = "its guarantee " + rule

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/internal/input/clip"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/model"
@@ -21,7 +22,7 @@ const minDriverDelay = 500 * time.Millisecond
 // judgeDriver judges a driver under its own name, which is also that of its guarantee.
 func judgeDriver(m *model.Model, d history.Driver) metrics.Finding {
 	f := driverFinding(m, d)
-	f.Checker = clean(d.Name, maxName)
+	f.Checker = clip.Line(d.Name, maxName)
 	f.Guarantee = f.Checker
 	f = named(f, "The driver "+f.Checker+" fails", metrics.Signature("driver: "+f.Checker))
 	if f.Verdict == metrics.Fail || f.Verdict == metrics.Inconclusive && f.Gating {
@@ -37,7 +38,7 @@ func driverFinding(m *model.Model, d history.Driver) metrics.Finding {
 	failed := slices.DeleteFunc(slices.Clone(d.Runs), func(r history.DriverRun) bool { return r.Passed })
 	for _, r := range failed {
 		if model.IsFaultFree(m, r) {
-			return Inconclusive("the driver %s fails without faults too, so it says nothing about them: %s", clean(d.Name, maxName), describeRun(r))
+			return Inconclusive("the driver %s fails without faults too, so it says nothing about them: %s", clip.Line(d.Name, maxName), describeRun(r))
 		}
 	}
 	binding := model.OwedRuns(m, d)
@@ -49,11 +50,11 @@ func driverFinding(m *model.Model, d history.Driver) metrics.Finding {
 	}
 	for _, r := range failed {
 		if r.Problem != "" && (r.Final || slices.Contains(binding, r)) {
-			return Inconclusive("the driver %s has no result: %s", clean(d.Name, maxName), describeRun(r))
+			return Inconclusive("the driver %s has no result: %s", clip.Line(d.Name, maxName), describeRun(r))
 		}
 	}
 	if len(d.Runs) == 0 || !d.Runs[len(d.Runs)-1].Final {
-		return Inconclusive("the driver %s never ran after the faults", clean(d.Name, maxName))
+		return Inconclusive("the driver %s never ran after the faults", clip.Line(d.Name, maxName))
 	}
 	switch last := d.Runs[len(d.Runs)-1]; {
 	case !last.Passed && m.Interrupted:
@@ -94,13 +95,13 @@ func driverFailure(m *model.Model, d history.Driver, r history.DriverRun) metric
 
 // describeRun says how a run has failed, with the end of its output in one line.
 func describeRun(r history.DriverRun) string {
-	text := clean(cmp.Or(r.Error, r.Problem), maxError)
+	text := clip.Line(cmp.Or(r.Error, r.Problem), maxError)
 	output := strings.Join(strings.Fields(r.Detail), " ")
 	if len(output) > maxError {
-		output = "..." + strings.ToValidUTF8(output[len(output)-maxError:], "")
+		output = "..." + clip.Tail(output, maxError)
 	}
 	if output == "" {
 		return text
 	}
-	return text + ": " + clean(output, maxReason)
+	return text + ": " + clip.Line(output, maxReason)
 }

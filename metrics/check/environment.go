@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/internal/input/clip"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/model"
@@ -86,7 +87,7 @@ func assumptions(x *Cycle) metrics.Finding {
 	}
 	if len(x.Unlisted) > 0 {
 		return inconclusive(true, "read_all lacks acknowledged keys that read finds, such as %q: describe the pages of the list; "+
-			"if it has none, the service's list is incomplete, or read comes from a cache", clean(x.Unlisted[0], maxKey))
+			"if it has none, the service's list is incomplete, or read comes from a cache", clip.Line(x.Unlisted[0], maxKey))
 	}
 	if !x.HasRows() {
 		return pass(true)

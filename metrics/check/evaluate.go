@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"chaosctl/internal/input/clip"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/model"
@@ -67,7 +68,7 @@ func (c Checker) Evaluate(h *history.History) metrics.Finding {
 
 // Missing returns the finding of a checker that a campaign used and that this program lacks.
 func Missing(name string) metrics.Finding {
-	name = clean(name, maxName)
+	name = clip.Line(name, maxName)
 	f := Inconclusive("this program lacks the checker %s: use the program that ran the campaign, or put chaosctl-check-%s in the PATH or in --plugins", name, name)
 	f.Checker = name
 	return f
@@ -131,7 +132,7 @@ func (e *evaluator) run(c Checker) metrics.Finding {
 	default:
 		f = runForeign(c, e.cycle.History, e.foreignMemo)
 	}
-	f.Checker, f.Guarantee = clean(c.Name, maxName), clean(cmp.Or(f.Guarantee, c.Guarantee), maxName)
+	f.Checker, f.Guarantee = clip.Line(c.Name, maxName), clip.Line(cmp.Or(f.Guarantee, c.Guarantee), maxName)
 	f = named(f, cmp.Or(c.Title, "The check "+f.Checker+" fails"), cmp.Or(c.Signature, metrics.Signature("check: "+f.Checker)))
 	if f.Rank = 0; f.Verdict != metrics.Pass && (f.Gating || f.Verdict == metrics.Fail) {
 		f.Rank = c.Decisive.Rank

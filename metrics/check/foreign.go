@@ -7,8 +7,8 @@ import (
 	"math"
 	"slices"
 	"strings"
-	"unicode"
 
+	"chaosctl/internal/input/clip"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
@@ -27,7 +27,7 @@ func runForeign(c Checker, h *history.History, shared *memo) metrics.Finding {
 		return failure("%v", err)
 	}
 	found := call(c.Check, &Cycle{deepCopy(h), shared})
-	f := metrics.Finding{Verdict: found.Verdict, Reason: clean(found.Reason, maxReason), Numbers: cleanNumbers(found.Numbers)}
+	f := metrics.Finding{Verdict: found.Verdict, Reason: clip.Line(found.Reason, maxReason), Numbers: cleanNumbers(found.Numbers)}
 	switch found.Verdict {
 	case metrics.Pass:
 		f.Reason = ""
@@ -67,7 +67,7 @@ func call(check func(*Cycle) metrics.Finding, c *Cycle) metrics.Finding {
 }
 
 func failure(format string, args ...any) metrics.Finding {
-	return metrics.Finding{Verdict: metrics.Error, Gating: true, Reason: clean(fmt.Sprintf(format, args...), maxReason)}
+	return metrics.Finding{Verdict: metrics.Error, Gating: true, Reason: clip.Line(fmt.Sprintf(format, args...), maxReason)}
 }
 
 // isPromised reports whether a system promises a guarantee. One that no system can state counts as promised.
@@ -76,27 +76,12 @@ func isPromised(g history.Guarantees, guarantee string) bool {
 	return promised || !isKnown
 }
 
-// clean returns a text as one line of valid UTF-8 without control characters, of at most limit bytes.
-func clean(text string, limit int) string {
-	text = strings.Map(func(r rune) rune {
-		if !unicode.IsPrint(r) {
-			return ' '
-		}
-		return r
-	}, text[:min(len(text), limit+1)])
-	if len(text) <= limit {
-		return text
-	}
-	const ellipsis = "..."
-	return strings.ToValidUTF8(text[:limit-len(ellipsis)], "") + ellipsis
-}
-
 // cleanNumbers leaves out numbers that JSON cannot hold.
 func cleanNumbers(numbers map[string]float64) map[string]float64 {
 	var f metrics.Finding
 	for _, name := range slices.Sorted(maps.Keys(numbers)) {
 		if n := numbers[name]; name != "" && !math.IsNaN(n) && !math.IsInf(n, 0) && len(f.Numbers) < maxNumbers {
-			f = withNumber(f, clean(name, maxName), n)
+			f = withNumber(f, clip.Line(name, maxName), n)
 		}
 	}
 	return f.Numbers
@@ -111,7 +96,7 @@ func withCleanKeys(f metrics.Finding, keys []string) metrics.Finding {
 		return f
 	}
 	for _, key := range keys[:min(len(keys), metrics.MaxKeys)] {
-		f.Keys = append(f.Keys, clean(key, maxKey))
+		f.Keys = append(f.Keys, clip.Line(key, maxKey))
 	}
 	return withNumber(f, "keys", count)
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/internal/input/clip"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/model"
@@ -60,7 +61,7 @@ func addAdvice(h *history.History, findings []metrics.Finding) {
 	unrelated := []string{metrics.HostCheck, metrics.FaultEffectCheck, metrics.FaultCoverageCheck}
 	for i, f := range findings {
 		if f.Gating && f.Verdict == verdict && !slices.Contains(unrelated, f.Checker) {
-			findings[i].Hint = strings.TrimPrefix(f.Hint+"; "+clean(h.Advice, maxError), "; ")
+			findings[i].Hint = strings.TrimPrefix(f.Hint+"; "+clip.Line(h.Advice, maxError), "; ")
 			return
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/internal/input/clip"
 	"chaosctl/internal/input/faultexpr"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
@@ -108,7 +109,7 @@ func violation(m *model.Model, v history.Invariant, broken, held *history.Evalua
 	if broken.Waited > 0 {
 		when = fmt.Sprintf("at %s, after %s without load or faults (--max-recovery)", clock(broken.Ended), clock(waited.Length()))
 	}
-	f := Fail(nil, "%s on %s %s; %s; the response was %s", what, m.Roles.Label(broken.Node), when, course(m, v, broken, held), clean(broken.Detail, 300))
+	f := Fail(nil, "%s on %s %s; %s; the response was %s", what, m.Roles.Label(broken.Node), when, course(m, v, broken, held), clip.Line(broken.Detail, 300))
 	if named := broken.Offenders; named != nil {
 		f = Fail(named.Keys, "%s; %s", describeOffenders(v, named), f.Reason)
 		f = withNumber(f, "keys", named.Count)
@@ -162,7 +163,7 @@ func missingOperations(m *model.Model, v history.Invariant, broken *history.Eval
 	}
 	f := Fail(keys, "%d of %d acknowledged operations %s %s on %s %s: %s; faults: %s; the first response was %s",
 		broken.Missing.Count, broken.Checked, v.Each, problem, m.Roles.Label(broken.Node), when, named,
-		nameFaults(m, m.FaultsIn(model.Interval{Until: broken.Ended})), clean(broken.Detail, maxError))
+		nameFaults(m, m.FaultsIn(model.Interval{Until: broken.Ended})), clip.Line(broken.Detail, maxError))
 	return withNumber(f, "keys", broken.Missing.Count)
 }
 
@@ -247,7 +248,7 @@ func operationsAccepted(m *model.Model) metrics.Finding {
 			continue
 		}
 		if failures[op.ID]++; failures[op.ID] == minAttempts {
-			f := Inconclusive("the operation %s was never acknowledged: status %d: %s", clean(op.ID, maxName), op.Code, clean(op.Error, maxKey))
+			f := Inconclusive("the operation %s was never acknowledged: status %d: %s", clip.Line(op.ID, maxName), op.Code, clip.Line(op.Error, maxKey))
 			return withOperations(f, m.History, []*history.Operation{op})
 		}
 	}

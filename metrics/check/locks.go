@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/internal/input/clip"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/lease"
@@ -81,7 +82,7 @@ func (a *lockAnalysis) finding(rule lease.Rule, untested string) metrics.Finding
 		return failSeenAt(v.At, v.Operations, v.Reason)
 	case rule == lease.Expiry && !hasWrongClock && a.unavailableLock() != nil:
 		op := a.unavailableLock()
-		problem := cmp.Or(clean(op.Error, maxError), fmt.Sprint("status ", op.Code))
+		problem := cmp.Or(clip.Line(op.Error, maxError), fmt.Sprint("status ", op.Code))
 		return Inconclusive("the lock %.60q could not be acquired at the end: %s", op.Key, problem)
 	case a.Tests[rule] > 0:
 		return withNumber(Pass(), "tested", a.Tests[rule])

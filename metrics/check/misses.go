@@ -3,6 +3,7 @@ package check
 import (
 	"slices"
 
+	"chaosctl/internal/input/clip"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/model"
@@ -19,7 +20,7 @@ func blameUnrecognizedMisses(h *history.History, findings []metrics.Finding) {
 		if builtin < 0 || !isViolation(f) || isViolation(rest.run(rest.builtins[builtin])) {
 			continue
 		}
-		findings[i] = Inconclusive("%s (%s)", model.MissAdvice, clean(h.UnrecognizedMiss.Detail, maxError))
+		findings[i] = Inconclusive("%s (%s)", model.MissAdvice, clip.Line(h.UnrecognizedMiss.Detail, maxError))
 		findings[i].Checker = f.Checker
 		findings[i].Guarantee = f.Guarantee
 		findings[i].Rank = f.Rank

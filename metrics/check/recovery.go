@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"chaosctl/internal/input/clip"
 	"chaosctl/metrics"
 	"chaosctl/metrics/internal/model"
 )
@@ -33,7 +34,7 @@ func recoveryTime(m *model.Model) metrics.Finding {
 		f = inconclusive(gating, "%s could not be read when the nodes had to agree", m.Roles.Labels(unread))
 	}
 	if u := model.OnlyDeclined(m); u != nil {
-		f = inconclusive(gating, "the application declined every change after the faults, such as %s: %s", clean(u.Operation, maxName), clean(u.Error, maxError))
+		f = inconclusive(gating, "the application declined every change after the faults, such as %s: %s", clip.Line(u.Operation, maxName), clip.Line(u.Error, maxError))
 	}
 	if limit > 0 {
 		f = judgeWaits(m, f)
@@ -79,9 +80,9 @@ func describeWait(w model.Wait, limit time.Duration) string {
 	length := clock(w.Length())
 	switch {
 	case w.IsOperation && w.IsOver:
-		return fmt.Sprintf("%s for %s, the limit is %v (--max-recovery): %s", w.What, length, limit, clean(w.Error, maxError))
+		return fmt.Sprintf("%s for %s, the limit is %v (--max-recovery): %s", w.What, length, limit, clip.Line(w.Error, maxError))
 	case w.IsOperation:
-		return fmt.Sprintf("%s within %v (--max-recovery), and still not after %s: %s", w.What, limit, length, clean(w.Error, maxError))
+		return fmt.Sprintf("%s within %v (--max-recovery), and still not after %s: %s", w.What, limit, length, clip.Line(w.Error, maxError))
 	case w.IsRelapse:
 		return fmt.Sprintf("%s was read after the faults, but from %s on could not be read for %s: %s", w.What, from, length, w.Error)
 	case w.Error != "":

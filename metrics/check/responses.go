@@ -3,6 +3,7 @@ package check
 import (
 	"slices"
 
+	"chaosctl/internal/input/clip"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
@@ -36,14 +37,14 @@ func wrongResponses(x *Cycle) metrics.Finding {
 	undecided := slices.IndexFunc(x.ResponseChecks, func(c history.ResponseCheck) bool { return c.Problem != "" })
 	if first == nil && undecided >= 0 {
 		c := x.ResponseChecks[undecided]
-		return Inconclusive("the always of %s could not be evaluated: %s", clean(c.Request, maxKey), clean(c.Problem, 2*maxError))
+		return Inconclusive("the always of %s could not be evaluated: %s", clip.Line(c.Request, maxKey), clip.Line(c.Problem, 2*maxError))
 	}
 	if first == nil {
 		return withNumber(pass(responses > 0), "responses", responses)
 	}
-	request := clean(first.Request, maxKey)
+	request := clip.Line(first.Request, maxKey)
 	f := fail(true, nil, "%d of %d successful responses to %s broke its always, the first from %s at %s: %s",
-		first.Wrong, first.Responses, request, x.Roles.Label(first.Node), clock(first.At), clean(first.Error, maxError))
+		first.Wrong, first.Responses, request, x.Roles.Label(first.Node), clock(first.At), clip.Line(first.Error, maxError))
 	f.Title = "The request " + request + " gets a wrong response"
 	f.Signature = metrics.Signature("wrong response: " + request)
 	f.SeenMS = metrics.Milliseconds(first.At)

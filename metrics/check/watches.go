@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/internal/input/clip"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/feed"
@@ -142,7 +143,7 @@ func (a *watchAnalysis) finding(rule feed.Rule) metrics.Finding {
 func (a *watchAnalysis) lastError() (suffix string) {
 	for _, liveness := range a.model.Liveness {
 		for _, u := range liveness.Unserved {
-			suffix = ": " + clean(u.Error, maxError)
+			suffix = ": " + clip.Line(u.Error, maxError)
 		}
 	}
 	return suffix

@@ -1,8 +1,7 @@
 package main
 
 import (
-	"strings"
-
+	"chaosctl/internal/input/clip"
 	"chaosctl/server/internal/memory"
 	"chaosctl/server/internal/store"
 )
@@ -15,7 +14,7 @@ type truncatingTx struct{ store.Tx }
 
 func (t truncatingTx) Create(m memory.Memory) (memory.Memory, error) {
 	if len(m.Content) > maxStoredContent {
-		m.Content = strings.ToValidUTF8(m.Content[:maxStoredContent], "")
+		m.Content = clip.Head(m.Content, maxStoredContent)
 	}
 	return t.Tx.Create(m)
 }

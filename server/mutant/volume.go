@@ -2,8 +2,8 @@ package main
 
 import (
 	"slices"
-	"strings"
 
+	"chaosctl/internal/input/clip"
 	"chaosctl/server/internal/memory"
 	"chaosctl/server/internal/merge"
 	"chaosctl/server/internal/replication"
@@ -61,7 +61,7 @@ const contentBuffer = 16 << 10
 
 func cutContent(m *memory.Memory) {
 	if len(m.Content) > contentBuffer {
-		m.Content = strings.ToValidUTF8(m.Content[:contentBuffer], "")
+		m.Content = clip.Head(m.Content, contentBuffer)
 	}
 }
 

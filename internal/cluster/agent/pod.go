@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -18,6 +17,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/google/renameio/v2"
 
 	"chaosctl/cluster"
 	"chaosctl/internal/sys/filetree"
@@ -112,16 +113,15 @@ func receiveProgram(in io.Reader, path, size string) error {
 	if err := cmp.Or(err, os.MkdirAll(filepath.Dir(path), 0o755)); err != nil {
 		return err
 	}
-	file, err := os.OpenFile(path+"."+rand.Text(), os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o755)
+	file, err := renameio.NewPendingFile(path, renameio.WithPermissions(0o755), renameio.WithTempDir(filepath.Dir(path)))
 	if err != nil {
 		return err
 	}
-	defer os.Remove(file.Name())
-	_, err = io.CopyN(file, in, length)
-	if err := cmp.Or(err, file.Close()); err != nil {
+	defer file.Cleanup() //nolint:errcheck // the first error matters
+	if _, err := io.CopyN(file, in, length); err != nil {
 		return err
 	}
-	return os.Rename(file.Name(), path)
+	return file.CloseAtomicallyReplace()
 }
 
 // keepPod lives as long as the agent or its guardian, because its end kills both. If the pod is deleted, it has them heal first.

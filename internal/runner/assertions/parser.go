@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strings"
 
+	"chaosctl/internal/input/clip"
 	"chaosctl/internal/input/secret"
 	"chaosctl/metrics/history"
 )
@@ -51,7 +52,7 @@ func (r *report) assertion() history.Assertion {
 		a.Kind, a.Broken = history.AssertUnreachable, r.Hit
 	}
 	if file := r.Location.File; file != "" {
-		a.Source = fmt.Sprintf("%s:%d", strings.ToValidUTF8(file[max(0, len(file)-maxText):], ""), r.Location.Line)
+		a.Source = fmt.Sprintf("%s:%d", clip.Tail(file, maxText), r.Location.Line)
 	}
 	if details := string(r.Details); a.Broken && details != "null" && details != "{}" {
 		a.Details = details

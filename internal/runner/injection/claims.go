@@ -10,6 +10,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
+	"chaosctl/internal/input/clip"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )
@@ -53,7 +54,7 @@ func (e *evidence) verify(claim history.FaultWindow) history.FaultWindow {
 	case v.Effective:
 		v.Reason = ""
 	}
-	v.Reason, v.Limit = clean(v.Reason, maxText), clean(v.Limit, maxText)
+	v.Reason, v.Limit = clip.Line(v.Reason, maxText), clip.Line(v.Limit, maxText)
 	if !v.Effective {
 		v.Reason = cmp.Or(v.Reason, "the fault reported no effect")
 	}
@@ -157,7 +158,7 @@ func (e *evidence) verifyDisk(v *verdict) {
 		return
 	}
 	if problem := e.diskProblem(v.FaultWindow); problem != "" {
-		v.refute("disk "+clean(string(v.Disk), maxFactName), "%s", problem)
+		v.refute("disk "+clip.Line(string(v.Disk), maxFactName), "%s", problem)
 		v.Disk = history.DiskIntact
 	}
 }

@@ -6,11 +6,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
-	"unicode"
 
 	"chaosctl/faults/fault"
+	"chaosctl/internal/input/clip"
 )
 
 // grace is how long a fault may go on after the end of its context. That is enough to undo what it has begun.
@@ -74,28 +73,13 @@ func cleanError(err error) error {
 	if err == nil {
 		return nil
 	}
-	return &cleanedError{clean(err.Error(), maxText), err}
-}
-
-// clean returns a text of at most limit bytes that is safe in a terminal.
-func clean(text string, limit int) string {
-	const cut = "..."
-	text = strings.Map(func(r rune) rune {
-		if unicode.IsPrint(r) {
-			return r
-		}
-		return ' '
-	}, text[:min(len(text), limit+1)])
-	if len(text) > limit {
-		text = strings.ToValidUTF8(text[:limit-len(cut)], "") + cut
-	}
-	return text
+	return &cleanedError{clip.Line(err.Error(), maxText), err}
 }
 
 func cleanFacts(facts map[string]int64) map[string]int64 {
 	cleaned := map[string]int64{}
 	for _, name := range slices.Sorted(maps.Keys(facts))[:min(len(facts), maxFacts)] {
-		cleaned[clean(name, maxFactName)] = facts[name]
+		cleaned[clip.Line(name, maxFactName)] = facts[name]
 	}
 	return cleaned
 }

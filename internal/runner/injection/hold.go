@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"chaosctl/faults/fault"
+	"chaosctl/internal/input/clip"
 	"chaosctl/metrics/history"
 )
 
@@ -23,9 +24,9 @@ func (n *node) ThreadStates() ([]byte, error) {
 
 // verifyHeld also bounds the description of the place, which comes from the program under test.
 func (e *evidence) verifyHeld(v *verdict) {
-	v.Point, v.Drawn = clean(v.Point, maxText), maps.Clone(v.Drawn)
+	v.Point, v.Drawn = clip.Line(v.Point, maxText), maps.Clone(v.Drawn)
 	maps.DeleteFunc(v.Drawn, func(name, value string) bool {
-		return value != clean(value, maxText) || !slices.ContainsFunc(e.fault.Spec.Params, func(p fault.Param) bool { return p.Name == name })
+		return value != clip.Line(value, maxText) || !slices.ContainsFunc(e.fault.Spec.Params, func(p fault.Param) bool { return p.Name == name })
 	})
 	e.mu.Lock()
 	defer e.mu.Unlock()

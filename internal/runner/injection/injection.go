@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"chaosctl/faults/fault"
+	"chaosctl/internal/input/clip"
 	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 )
@@ -137,7 +138,7 @@ func (i *injection) Heal(ctx context.Context) error {
 	window := i.evidence.verify(i.claim)
 	w.noteBypasses(&window)
 	if times.Healed = healed; err != nil {
-		window.Reason = clean(err.Error(), maxText)
+		window.Reason = clip.Line(err.Error(), maxText)
 	}
 	i.publish(window, times)
 	return err

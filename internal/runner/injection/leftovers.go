@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"chaosctl/faults/fault"
+	"chaosctl/internal/input/clip"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )
@@ -62,7 +63,7 @@ func (w *witness) unhealed(err, cause error) *fault.UnhealedError {
 		u.Err = errors.New("it gave no reason")
 	}
 	return &fault.UnhealedError{
-		Fault: cmp.Or(w.fault.Spec.Name, w.fault.Name), Nodes: nodes, Remedy: clean(u.Remedy, maxText), Err: cleanError(u.Err), Cause: cleanError(cause),
+		Fault: cmp.Or(w.fault.Spec.Name, w.fault.Name), Nodes: nodes, Remedy: clip.Line(u.Remedy, maxText), Err: cleanError(u.Err), Cause: cleanError(cause),
 	}
 }
 

@@ -12,8 +12,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
-	"unicode"
 
+	"chaosctl/internal/input/clip"
 	"chaosctl/internal/input/textfile"
 )
 
@@ -202,18 +202,4 @@ func lastWords(text []byte) string {
 
 func clean(text string) string { return shorten(text, maxLine) }
 
-// shorten returns one line of at most limit bytes that is safe in a terminal.
-func shorten(text string, limit int) string {
-	const ellipsis = "..."
-	isCut := len(text) > limit
-	text = strings.Map(func(r rune) rune {
-		if unicode.IsPrint(r) {
-			return r
-		}
-		return ' '
-	}, text[:min(len(text), limit)])
-	if isCut || len(text) > limit {
-		text = strings.ToValidUTF8(text[:min(len(text), limit-len(ellipsis))], "") + ellipsis
-	}
-	return strings.TrimSpace(text)
-}
+func shorten(text string, limit int) string { return strings.TrimSpace(clip.Line(text, limit)) }

@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"chaosctl/internal/input/clip"
 	"chaosctl/internal/sys/procs"
 	"chaosctl/internal/sys/wait"
 )
@@ -178,7 +179,7 @@ func runToEnd(c procs.Command, start Starter) error {
 		return err
 	}
 	words := strings.Join(strings.Fields(output.String()), " ")
-	return fmt.Errorf("%s: %s", status.Text, cmp.Or(strings.ToValidUTF8(words[max(0, len(words)-400):], ""), "no output"))
+	return fmt.Errorf("%s: %s", status.Text, cmp.Or(clip.Tail(words, 400), "no output"))
 }
 
 func terminate(ids []procs.ID) {

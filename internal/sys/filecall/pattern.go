@@ -4,6 +4,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+
+	"chaosctl/internal/input/clip"
 )
 
 // Limits of a pattern.
@@ -33,7 +35,7 @@ func Pattern(file string) string {
 		element = token.ReplaceAllStringFunc(temporaryName.ReplaceAllString(element, "$1*"), tokenPattern)
 		element = wildcards.ReplaceAllString(element, "*")
 		if len(element) > maxElementLength {
-			element = strings.TrimSuffix(strings.ToValidUTF8(element[:maxElementLength], ""), "*") + "*"
+			element = strings.TrimSuffix(clip.Head(element, maxElementLength), "*") + "*"
 		}
 		elements[i] = element
 	}

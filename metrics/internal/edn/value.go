@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"chaosctl/internal/input/clip"
 )
 
 // Kind is the type of a value.
@@ -90,10 +92,6 @@ func (v Value) String() string {
 
 // Brief returns the start of String, for messages.
 func (v Value) Brief() string {
-	const limit = 60
-	text := v.String()
-	if len(text) > limit {
-		return strings.ToValidUTF8(text[:limit], "") + "..."
-	}
-	return text
+	const limit = 63
+	return clip.Line(v.String(), limit)
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/internal/input/clip"
 	"chaosctl/server/internal/memory"
 )
 
@@ -48,7 +49,7 @@ func (c Conversation) MemoryTitle() string {
 		first := max(0, slices.IndexFunc(c.Messages, func(m Message) bool { return m.Role == roleUser }))
 		title = strings.TrimSpace(memory.Sanitize(c.Messages[first].Text))
 	}
-	return memory.TruncateBytes(strings.ReplaceAll(title, "\n", " "), maxTitle)
+	return clip.Head(strings.ReplaceAll(title, "\n", " "), maxTitle)
 }
 
 // MemoryContent returns the messages as text, which may be too long for one memory.

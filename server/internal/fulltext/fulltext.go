@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"chaosctl/internal/input/clip"
 )
 
 // MaxTerms bounds the terms of a query. The longest terms are kept, because they are usually the rarest.
@@ -123,7 +125,7 @@ func truncateForm(form string) string {
 			return form[:end]
 		}
 	}
-	return strings.ToValidUTF8(form[:min(len(form), maxForm)], "")
+	return clip.Head(form, maxForm)
 }
 
 // isAlwaysSeparator reports whether the index ends a word at a character, whatever its Unicode version. It knows

@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"chaosctl/internal/input/clip"
 	"chaosctl/server/internal/memory"
 )
 
@@ -77,7 +78,7 @@ func FuzzAnswer(f *testing.F) {
 		if yes, err := parseYesNo(answer); yes && err != nil {
 			t.Error("the answer is yes and ambiguous")
 		}
-		text := memory.TruncateBytes(memory.Sanitize(answer), memory.MaxContent)
+		text := clip.Head(memory.Sanitize(answer), memory.MaxContent)
 		if !utf8.ValidString(text) || len(text) > memory.MaxContent {
 			t.Errorf("summary %q", text)
 		}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"chaosctl/internal/input/clip"
 	"chaosctl/server/internal/memory"
 )
 
@@ -75,4 +76,4 @@ func (c *Client) Summarize(ctx context.Context, texts []string) (string, error) 
 	return summary, nil
 }
 
-func truncate(text string) string { return memory.TruncateBytes(text, maxPromptBytes) }
+func truncate(text string) string { return clip.Head(text, maxPromptBytes) }

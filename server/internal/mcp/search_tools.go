@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 
+	"chaosctl/internal/input/clip"
 	"chaosctl/server/internal/memory"
 	"chaosctl/server/internal/service"
 )
@@ -87,7 +88,7 @@ func (s *Server) startSession(ctx context.Context, c toolCall) (any, error) {
 	if s.options.Model != nil && len(session.Memories) > 0 {
 		var texts []string
 		for _, m := range session.Memories {
-			texts = append(texts, memory.TruncateBytes(m.Title+": "+m.Content, memory.MaxContent/len(session.Memories)))
+			texts = append(texts, clip.Head(m.Title+": "+m.Content, memory.MaxContent/len(session.Memories)))
 		}
 		summary, err := s.options.Model.Summarize(ctx, texts)
 		if err != nil { // the summary is optional

@@ -19,17 +19,6 @@ func Sanitize(text string) string {
 
 func isForbidden(c rune) bool { return unicode.IsControl(c) && c != '\n' && c != '\t' }
 
-// TruncateBytes returns the longest prefix of whole characters that fits into n bytes.
-func TruncateBytes(text string, n int) string {
-	if len(text) <= n {
-		return text
-	}
-	for !utf8.RuneStart(text[n]) {
-		n--
-	}
-	return text[:n]
-}
-
 // TruncateRunes returns the first n characters of a text.
 func TruncateRunes(text string, n int) string {
 	for i := range text {

@@ -20,15 +20,12 @@ func TestSanitize(t *testing.T) {
 func TestTruncate(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {
-		text         string
-		n            int
-		bytes, runes string
+		text  string
+		n     int
+		runes string
 	}{
-		{"abc", 2, "ab", "ab"}, {"abc", 3, "abc", "abc"}, {"abc", 9, "abc", "abc"}, {"äöü", 3, "ä", "äöü"}, {"äöü", 0, "", ""}, {"", 1, "", ""},
+		{"abc", 2, "ab"}, {"abc", 3, "abc"}, {"abc", 9, "abc"}, {"äöü", 3, "äöü"}, {"äöü", 0, ""}, {"", 1, ""},
 	} {
-		if got := memory.TruncateBytes(test.text, test.n); got != test.bytes {
-			t.Errorf("TruncateBytes(%q, %d) = %q, want %q", test.text, test.n, got, test.bytes)
-		}
 		if got := memory.TruncateRunes(test.text, test.n); got != test.runes {
 			t.Errorf("TruncateRunes(%q, %d) = %q, want %q", test.text, test.n, got, test.runes)
 		}

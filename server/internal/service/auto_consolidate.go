@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/internal/input/clip"
 	"chaosctl/server/internal/memory"
 	"chaosctl/server/internal/store"
 )
@@ -124,7 +125,7 @@ func (s *Service) consolidateGroup(ctx context.Context, g Group, caller string) 
 	if name == "" {
 		name = g.Namespace
 	}
-	title := fmt.Sprintf("Consolidated: %s (%d memories)", memory.TruncateBytes(name, maxGroupTitleName), len(g.Members))
+	title := fmt.Sprintf("Consolidated: %s (%d memories)", clip.Head(name, maxGroupTitleName), len(g.Members))
 	r.Title = title
 	for n := 2; ; n++ {
 		_, err := s.Consolidate(ctx, r)
@@ -138,7 +139,7 @@ func (s *Service) consolidateGroup(ctx context.Context, g Group, caller string) 
 func (g Group) summary() string {
 	lines := make([]string, len(g.Members))
 	for i, m := range g.Members {
-		lines[i] = "- " + m.Title + ": " + memory.TruncateBytes(m.Content, maxSummaryContent)
+		lines[i] = "- " + m.Title + ": " + clip.Head(m.Content, maxSummaryContent)
 	}
 	return strings.Join(lines, "\n")
 }

@@ -5,6 +5,8 @@ import (
 	"io"
 	"strings"
 	"sync"
+
+	"chaosctl/internal/input/clip"
 )
 
 // logFile keeps the stderr of all runs of a client, up to maxLog. It is safe for concurrent use.
@@ -36,5 +38,5 @@ func (l *logFile) note(err error) {
 
 // oneLine returns the beginning of a client's words without line breaks.
 func oneLine(text string) string {
-	return strings.Join(strings.Fields(strings.ToValidUTF8(text[:min(len(text), maxMessage)], "")), " ")
+	return strings.Join(strings.Fields(clip.Head(text, maxMessage)), " ")
 }

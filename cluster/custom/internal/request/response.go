@@ -14,6 +14,7 @@ import (
 	"chaosctl/cluster/custom/internal/jq"
 	"chaosctl/cluster/httpclient"
 	"chaosctl/internal/input/bounded"
+	"chaosctl/internal/input/clip"
 )
 
 // Response is the judged response to a request.
@@ -216,7 +217,7 @@ const maxTail = 400
 func (r Response) tail() string {
 	text := cmp.Or(strings.TrimSpace(r.Stderr), strings.TrimSpace(r.Text))
 	if len(text) > maxTail {
-		text = "..." + text[len(text)-maxTail:]
+		text = "..." + clip.Tail(text, maxTail)
 	}
 	return strings.Join(strings.FieldsFunc(strings.ToValidUTF8(text, ""), func(c rune) bool { return c == ' ' || !unicode.IsPrint(c) }), " ")
 }

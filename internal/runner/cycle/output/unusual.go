@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/internal/input/clip"
 	"chaosctl/internal/input/message"
 	"chaosctl/internal/runner/cycle/behaviour"
 	"chaosctl/internal/sys/each"
@@ -135,7 +136,7 @@ func (s *Selection) describe(log Log, text string, at time.Duration, l history.O
 	parsed := message.OfLine(text)
 	l.Node = log.Node
 	l.At = at
-	l.Line = strings.ToValidUTF8(parsed.Text[:min(len(parsed.Text), maxText)], "")
+	l.Line = clip.Head(parsed.Text, maxText)
 	if log.Node < 0 {
 		l.Source = log.Label
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/input/clip"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
@@ -163,7 +164,7 @@ func (w *logWorkload) poll(ctx context.Context, n cluster.NodeConfig, m *member,
 	}
 	if event.IsDelivery() {
 		for _, r := range records {
-			event.Records = append(event.Records, history.LogRecord{Partition: r.Partition, Offset: r.Offset, Message: truncate(r.Message)})
+			event.Records = append(event.Records, history.LogRecord{Partition: r.Partition, Offset: r.Offset, Message: clip.Head(r.Message, maxMessage)})
 		}
 	}
 	if event.Type != history.Consumed && event.Type != history.DequeueEmpty {

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/input/clip"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 )
@@ -108,10 +109,10 @@ func (w *workload) consume(ctx context.Context, n cluster.NodeConfig, abandons b
 		d.event.Type = history.DequeueEmpty
 	case abandons:
 		got.Abandon()
-		d.event = history.QueueEvent{Type: history.Abandoned, Message: truncate(got.Message)}
+		d.event = history.QueueEvent{Type: history.Abandoned, Message: clip.Head(got.Message, maxMessage)}
 	default:
 		d.ack = got.Ack(ctx)
-		d.event = history.QueueEvent{Type: afterAck(d.ack), Message: truncate(got.Message)}
+		d.event = history.QueueEvent{Type: afterAck(d.ack), Message: clip.Head(got.Message, maxMessage)}
 	}
 	if d.event.Type == history.Consumed {
 		w.confirmed.Add(1)
@@ -123,8 +124,6 @@ func (w *workload) consume(ctx context.Context, n cluster.NodeConfig, abandons b
 	}
 	return d
 }
-
-func truncate(message string) string { return message[:min(len(message), maxMessage)] }
 
 // afterAck returns the type of a delivery whose acknowledgement had a result.
 func afterAck(r cluster.WriteResult) history.QueueEventType {

@@ -8,6 +8,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgtype"
 
+	"chaosctl/internal/input/clip"
 	"chaosctl/server/internal/fulltext"
 	"chaosctl/server/internal/memory"
 )
@@ -34,10 +35,7 @@ func words(m memory.Memory) pgtype.TSVector {
 
 // lexeme returns a word as the full-text index has it.
 func lexeme(word string) string {
-	if len(word) <= maxWordSize {
-		return word
-	}
-	return memory.TruncateBytes(word, maxWordSize)
+	return clip.Head(word, maxWordSize)
 }
 
 // updateWords replaces words that an older program has split differently. It has never done so with ASCII texts.
