@@ -53,3 +53,25 @@ func TestExtendingQuotesTheExamples(t *testing.T) {
 		}
 	}
 }
+
+// The examples are the contract of the Go API, so they must use each name that the manual mentions with its package.
+func TestExamplesUseTheDocumentedNames(t *testing.T) {
+	t.Parallel()
+	var sources strings.Builder
+	for _, path := range trackedFiles(t, "examples/*.go", "*example_test.go") {
+		sources.WriteString(readFile(t, path))
+	}
+	name := regexp.MustCompile(`\b(chaos|chaostest|upclient|cluster|lab|sandbox|system|httpclient|fault|load|event|natsengine|` +
+		`metrics|check|history|stats|reports)\.[A-Z][a-z]\w*`)
+	isUsed := map[string]bool{"chaos.Error": true} // a class of the Python fixture
+	for _, used := range name.FindAllString(sources.String(), -1) {
+		isUsed[used] = true
+	}
+	for _, page := range trackedFiles(t, "README.md", "docs/start/*.md", "docs/guides/*.md", "docs/reference/*.md") {
+		for _, documented := range name.FindAllString(readFile(t, page), -1) {
+			if !isUsed[documented] {
+				t.Errorf("%s mentions %s: use it in an example, or add it to examples/contract", page, documented)
+			}
+		}
+	}
+}

@@ -24,7 +24,7 @@ type release struct {
 	hasReproducers bool
 	// hasChains also stands for controls, narrowed known failures, the disk model and archives.
 	hasChains bool
-	// hasRequests also stands for trials, recordings of a whole life, crash points of commands and "chaosctl up".
+	// hasRequests also stands for trials, recordings of a whole life and crash points of commands.
 	hasRequests bool
 	// hasRoles stands for roles and guilty requests in failures, differences of databases, and the problems of commands and migrations.
 	hasRoles bool
@@ -46,6 +46,10 @@ func TestReleases(t *testing.T) {
 					})
 				}
 			}
+			isNewest := r == releases()[len(releases())-1] // its manual and its examples are the contract
+			run("manual", isNewest, checkManual)
+			run("examples", isNewest, checkExamples)
+
 			run("migrations", true, checkMigrations)
 			run("sqlite", true, checkSQLite)
 			run("postgres", old.hasCommand(t, "ai-memory", "migrate"), checkPostgres)
@@ -60,7 +64,6 @@ func TestReleases(t *testing.T) {
 			run("pages", old.hasCommand(t, "chaosctl", "serve"), checkPages)
 
 			isExtensible := old.hasCommand(t, "chaosctl", "plugin") // all of these came with the same release
-			run("examples", r == releases()[len(releases())-1], checkExamples)
 			run("plugins", isExtensible, checkPlugins)
 			run("plugin_protocol", isExtensible, checkPluginProtocol)
 			run("clients", isExtensible, checkClients)
@@ -102,9 +105,9 @@ func TestReleases(t *testing.T) {
 			run("whole_life", r.hasRequests, checkWholeLife("unsynced-reopening"))
 			run("single_errors", r.hasRequests, checkWholeLife("spoiled-stop"))
 			run("command_result", r.hasRequests, checkCommandResult)
-			run("up_python", r.hasRequests, checkUpFromPython)
-			run("up_http", r.hasRequests, checkUpFromHTTP)
-			run("up_go", r.hasRequests, checkUpFromGo)
+			run("up_python", isNewest, checkUpFromPython)
+			run("up_http", isNewest, checkUpFromHTTP)
+			run("up_go", isNewest, checkUpFromGo)
 
 			run("guilty_request", r.hasRoles, checkGuiltyRequest)
 			run("roles", r.hasRoles, checkRoles)

@@ -1,6 +1,6 @@
 // Package oldformat converts the JSON that the release b1b88a4 stored into today's format. That release used the same schema names
 // as its successor, so its files are recognized by their keys. Text in any other format passes unchanged, and so do unknown keys:
-// the reader decides about them. docs/project/upgrading-old-releases.md lists the old names.
+// the reader decides about them.
 package oldformat
 
 import (
