@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"slices"
 	"testing"
 	"time"
 
@@ -11,7 +12,10 @@ import (
 	"chaosctl/cluster/system"
 	"chaosctl/faults"
 	"chaosctl/internal/runner/cycle"
+	"chaosctl/internal/runner/schedule"
+	"chaosctl/internal/runner/search"
 	"chaosctl/internal/sys/each"
+	"chaosctl/metrics"
 	"chaosctl/runner/event"
 	"chaosctl/runner/workload"
 	"chaosctl/test/fakelab"
@@ -51,6 +55,18 @@ func TestEachCycleKnowsTheLaterSchedules(t *testing.T) {
 	s.run(t.Context(), nil, r, nil)
 	if err := r.Lab.Close(); err != nil || !isChecked {
 		t.Errorf("the second cycle of a cluster does not know the third: %v", err)
+	}
+}
+
+// The cycles before the one that a replay is about must leave the cluster as the search did.
+func TestOnlyTheLastCycleOfAReplayWaitsForItsFaults(t *testing.T) {
+	p := &Plan{Campaign: Campaign{Course: Course{Faults: []string{"none"}}}, Schedules: []schedule.Schedule{{}}}
+	named := Shard{Fault: "none", First: 1, Last: 2, plan: p}
+	searched := named.withGenerated("", []string{"none", "none"})
+	repeated := named.withGenerated(metrics.ForTrial, []string{"none", "none"})
+	got := []cycle.Policy{named.tryOf(2).Policy, searched.tryOf(2).Policy, repeated.tryOf(1).Policy, repeated.tryOf(2).Policy}
+	if want := []cycle.Policy{{}, search.Policy(), search.Policy(), search.RepeatPolicy()}; !slices.Equal(got, want) {
+		t.Errorf("policies %+v, want %+v", got, want)
 	}
 }
 

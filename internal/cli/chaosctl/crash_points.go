@@ -18,9 +18,9 @@ import (
 	"chaosctl/internal/runner/campaign"
 	"chaosctl/internal/runner/catalog"
 	"chaosctl/internal/runner/crashplan"
-	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/tools/crashpoints"
+	"chaosctl/internal/tools/crashpoints/crashnode"
 	"chaosctl/metrics"
 	"chaosctl/reports"
 	"chaosctl/runner/event"
@@ -214,7 +214,7 @@ func checkCrashPoints(ctx context.Context, plan *runner.Plan) error {
 	if !plan.Place.Can(lab.LocalProcesses) {
 		return usageError("%s needs a node of its own on this host, and %s runs elsewhere", crashPointsName, plan.Service.Name)
 	}
-	if r := plan.FirstRunner(); !cycle.SuitsCrashPoints(r.Server, r.Workload.Family) {
+	if r := plan.FirstRunner(); !crashnode.Suits(r.Server, r.Workload.Family) {
 		return usageError("--%s: %s is a workload on %s; %s needs one on rows, or an application with an invariant that has each",
 			flagWorkload, plan.Workload, r.Workload.Family, crashPointsName)
 	}

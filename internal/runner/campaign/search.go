@@ -13,9 +13,9 @@ import (
 	"chaosctl/internal/input/faultexpr"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/catalog"
-	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/search"
 	"chaosctl/internal/tools/crashpoints"
+	"chaosctl/internal/tools/crashpoints/crashnode"
 	"chaosctl/metrics/history"
 	"chaosctl/reports"
 	"chaosctl/runner/load/application"
@@ -114,7 +114,7 @@ func suitsCrashPoints(r runner.Registry, c runner.Campaign, service system.Kind)
 	}
 	settings, _ := runner.SystemSettings(service, c.SetWithSecrets()) // the plan reports mistakes
 	server := service.Open(system.Options{Program: c.Binary, Settings: settings})
-	return c.Nodes == 1 && cycle.SuitsCrashPoints(server, history.Applications)
+	return c.Nodes == 1 && crashnode.Suits(server, history.Applications)
 }
 
 func hasRows(r runner.Registry, workload string) bool {

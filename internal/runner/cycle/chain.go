@@ -154,7 +154,7 @@ func (c *chain) suspects(at progress) (nodes []int) {
 }
 
 func (c *chain) withinLimit(ctx context.Context, await func(context.Context) bool) bool {
-	limited, cancel := context.WithTimeout(ctx, c.plan.Settings.recoveryLimit())
+	limited, cancel := context.WithTimeout(ctx, c.plan.Settings.RecoveryLimit())
 	defer cancel()
 	return await(limited)
 }
@@ -184,7 +184,7 @@ func (c *chain) mustSettle(firstWindow int) (must bool) {
 			}
 		}
 		hasFailedStart := slices.ContainsFunc(h.Restarts, func(r history.Restart) bool { return r.Error != "" && !c.nodes.isRunning(r.Node) })
-		must = must || hasFailedStart || c.nodes.hasUnexplainedExit() || hasTimedOut(h.Liveness, 0, c.plan.Settings.recoveryLimit())
+		must = must || hasFailedStart || c.nodes.hasUnexplainedExit() || hasTimedOut(h.Liveness, 0, c.plan.Settings.RecoveryLimit())
 	})
 	return must || c.audit.hasViolation() || c.plan.isOverdue()
 }

@@ -115,7 +115,7 @@ func (c *cycle) skipsLaterRounds() bool {
 // isBroken reports whether the nodes have stayed different, or a liveness check has waited in vain.
 func (c *cycle) isBroken() bool {
 	isUnsettled := c.load.workload.Read != nil && !c.settler.hasAgreed
-	return isUnsettled || hasTimedOut(c.rec.history.Liveness, 0, c.plan.Settings.recoveryLimit())
+	return isUnsettled || hasTimedOut(c.rec.history.Liveness, 0, c.plan.Settings.RecoveryLimit())
 }
 
 // startNodes plans the workload, and waits until all nodes are ready. It starts them on empty data, unless they run already.

@@ -78,7 +78,7 @@ func (d *databaseObserver) open(bursts *clients.Bursts) {
 }
 
 func (d *databaseObserver) configOf(app application.Server) effects.Config {
-	config := effects.Config{Patience: d.plan.Settings.recoveryLimit(), IsOver: d.plan.isOverdue}
+	config := effects.Config{Patience: d.plan.Settings.RecoveryLimit(), IsOver: d.plan.isOverdue}
 	for _, o := range app.Operations() {
 		if !o.IsRead {
 			config.Operations = append(config.Operations, o.Name)
@@ -188,7 +188,7 @@ func (d *databaseObserver) windows() (all []history.FaultWindow) {
 }
 
 func (d *databaseObserver) rest(ctx context.Context) bool {
-	limited, cancel := context.WithTimeout(ctx, d.plan.Settings.recoveryLimit())
+	limited, cancel := context.WithTimeout(ctx, d.plan.Settings.RecoveryLimit())
 	defer cancel()
 	return d.bursts.Rest(limited)
 }

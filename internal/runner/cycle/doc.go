@@ -1,7 +1,7 @@
 // Package cycle runs one cycle: it starts a cluster, runs a workload, injects faults while requests are in flight, heals them, waits
 // until the nodes agree, and reads them in full.
 //
-// Runner.Run is the entry point. The type cycle is one run, and cycle.stages lists its stages:
+// Runner.Run is the entry point, and Inputs holds all that it needs. The type cycle is one run, and cycle.stages lists its stages:
 //
 //	start, warm-up,
 //	for each round: load with faults, settle the survivors, restart the killed nodes, settle all,

@@ -156,7 +156,7 @@ func (s *driverSet) startEach(selects func(history.Driver) bool, do func(driver 
 // runUntilPassed repeats a driver until it passes, or until a run has failed that began after the recovery limit.
 func (s *driverSet) runUntilPassed(ctx context.Context, driver, turn int, kind history.DriverRun) history.DriverRun {
 	last := s.run(ctx, driver, turn, kind)
-	deadline := last.Began + s.plan.Settings.recoveryLimit()
+	deadline := last.Began + s.plan.Settings.RecoveryLimit()
 	for pause := driverInterval; !last.Passed && last.Problem == "" && last.Began < deadline; pause = min(2*pause, time.Second) {
 		if s.nodes.checkExits() != nil || !wait.Sleep(ctx, pause) {
 			break

@@ -4,7 +4,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"time"
 
 	"chaosctl/internal/runner/cycle/output"
 	"chaosctl/metrics/history"
@@ -45,18 +44,6 @@ func unusualOutput(p *plan, rec *recorder, logs *logState) []history.OutputLine 
 		}
 	}
 	selection.AddLogs(logsOf(p.dir(), &rec.history), disturbed)
-	return selection.Lines()
-}
-
-// outputOfRestart selects the unusual lines from the log of a crash point's restart. Lines like those of the healthy log are left out.
-func outputOfRestart(log, healthy string, at time.Duration) []history.OutputLine {
-	selection := output.Selection{Redact: func(text string) string { return text }}
-	for line := range strings.Lines(healthy) {
-		selection.AddHealthy("", line)
-	}
-	for line := range strings.Lines(log) {
-		selection.Add(output.Log{}, line, at+time.Millisecond)
-	}
 	return selection.Lines()
 }
 

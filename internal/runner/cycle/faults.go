@@ -33,7 +33,7 @@ type faultRunner struct {
 
 // prepare sets up the cluster for every fault of the schedules that may run on it.
 func (r *faultRunner) prepare(ctx context.Context) error {
-	if r.plan.Schedule.CrashPoints > 0 { // a CrashTest brings its own disk
+	if r.plan.Schedule.CrashPoints > 0 { // they bring their own disk
 		return nil
 	}
 	var all []*scheduledFault

@@ -142,7 +142,7 @@ func (h *healer) launch(ctx context.Context, f *scheduledFault, w history.FaultW
 			h.part.Rebalance()
 			h.rec.addRestarts(restart)
 		})
-		launched.Go(func() { poll(launching, func(int) bool { return h.nodes.isRunning(node) }) })
+		launched.Go(func() { wait.Poll(launching, func(int) bool { return h.nodes.isRunning(node) }) })
 	}
 	h.starting.Go(starts.Wait)
 	launched.Wait()

@@ -144,9 +144,9 @@ func (in *injector) injectIntoLoad(ctx context.Context, f *scheduledFault, m inj
 	case len(f.preferred) > 0: // a fault that follows an event starts without delay
 		in.part.Burst(ctx, 0)
 	case in.bursts != nil: // the burst around a fault has one change for every two clients
-		in.part.Burst(ctx, 1+in.plan.stream(f.purpose(forMoment)).IntN((in.plan.Settings.clients()+1)/2))
+		in.part.Burst(ctx, 1+in.plan.stream(f.purpose(forMoment)).IntN((in.plan.Settings.Clients()+1)/2))
 	default:
-		in.part.Burst(ctx, 1+in.plan.stream(f.purpose(forMoment)).IntN(in.plan.Settings.clients()))
+		in.part.Burst(ctx, 1+in.plan.stream(f.purpose(forMoment)).IntN(in.plan.Settings.Clients()))
 	}
 	return in.nodes.harness.Inject(ctx, f.WithDrawn(in.plan.Drawn[in.plan.windowID(f)]), m)
 }

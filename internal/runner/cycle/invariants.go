@@ -139,7 +139,7 @@ func (a *audit) finish(ctx context.Context, isInOutage bool) error {
 	if !isInOutage {
 		a.probeTime = leastProbeTime + a.allowance - a.backlog.fixed
 	}
-	limit := a.plan.Settings.recoveryLimit()
+	limit := a.plan.Settings.RecoveryLimit()
 	a.evaluateUntil(ctx, holdsEventually, limit+min(a.allowance, maxBacklogTime), func(e history.Evaluation) bool {
 		lacksOnlyResponses := e.Missing != nil && e.Missing.Unanswered == e.Missing.Count
 		hasFailed := e.Error != "" || lacksOnlyResponses

@@ -15,6 +15,7 @@ import (
 	"chaosctl/internal/runner/profiler"
 	"chaosctl/internal/sys/filetree"
 	"chaosctl/internal/sys/lifecycle"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 )
@@ -111,8 +112,8 @@ func (k *killer) addBacklog(ctx context.Context) error {
 		return nil
 	}
 	node := k.nodes.writer(ctx)
-	deadline := k.rec.elapsed() + k.plan.Settings.recoveryLimit()
-	poll(ctx, func(int) (hasBacklog bool) { // a rate limit may refuse all of them
+	deadline := k.rec.elapsed() + k.plan.Settings.RecoveryLimit()
+	wait.Poll(ctx, func(int) (hasBacklog bool) { // a rate limit may refuse all of them
 		for range backlog {
 			a := clients.Direct{Load: k.load.clients}.Do(ctx, node, func(call load.Call) (load.Request, bool) { return probe(call), true })
 			hasBacklog = hasBacklog || a.Outcome == cluster.Acknowledged

@@ -79,7 +79,7 @@ func (l *livenessChecker) config(namespace string) liveness.Config {
 		Writers:      l.rec.history.Writers,
 		Traits:       l.plan.System.Traits(),
 		Invariants:   l.invariants(),
-		Limit:        s.recoveryLimit(),
+		Limit:        s.RecoveryLimit(),
 		IsJudged:     s.MaxRecovery > 0 && !l.plan.losesData(), // a loss may break any operation for good
 		Interval:     time.Duration(float64(time.Second) / s.ProbeRate),
 		IsBrief:      l.past.hasFinished && l.past.wasShort && !l.plan.Policy.KeepsFullChecklist,
@@ -174,7 +174,7 @@ func (l *livenessChecker) watch(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var asking sync.WaitGroup
 	asking.Go(func() {
-		for wait.Sleep(ctx, l.plan.Settings.recoveryLimit()/4) {
+		for wait.Sleep(ctx, l.plan.Settings.RecoveryLimit()/4) {
 			if l.duty.hasActiveFault() { // a slow node excuses the others once it leads
 				l.nodes.askLeader(ctx)
 			}
@@ -201,7 +201,7 @@ func (l *livenessChecker) postponeChecks(ctx context.Context) (resume func()) {
 	if l.monitor == nil {
 		return func() {}
 	}
-	limited, cancel := context.WithTimeout(ctx, l.plan.Settings.recoveryLimit())
+	limited, cancel := context.WithTimeout(ctx, l.plan.Settings.RecoveryLimit())
 	defer cancel()
 	resumeChecks := l.monitor.Postpone(limited)
 	l.awaitIdle(ctx)
@@ -217,11 +217,11 @@ func (l *livenessChecker) postponeChecks(ctx context.Context) (resume func()) {
 func (l *livenessChecker) awaitIdle(ctx context.Context) {
 	limited, cancel := context.WithTimeout(ctx, l.shortWait())
 	defer cancel()
-	poll(limited, func(int) bool { return clients.Direct{Load: l.load.clients}.IsIdle() })
+	wait.Poll(limited, func(int) bool { return clients.Direct{Load: l.load.clients}.IsIdle() })
 }
 
 // shortWait returns a fifth of the recovery limit. A chain waits as long before its first check.
-func (l *livenessChecker) shortWait() time.Duration { return l.plan.Settings.recoveryLimit() / 5 }
+func (l *livenessChecker) shortWait() time.Duration { return l.plan.Settings.RecoveryLimit() / 5 }
 
 // awaitChange replaces await in the control for losses. It reports whether the service has acknowledged a change within the given time.
 func (l *livenessChecker) awaitChange(ctx context.Context, patience time.Duration) bool {

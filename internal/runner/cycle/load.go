@@ -60,7 +60,7 @@ func (d *loadDriver) connect(ctx context.Context, nodes []cluster.NodeConfig, cl
 func Env(s Settings, server cluster.Server, traits history.Traits, configs []cluster.NodeConfig, number int) load.Env {
 	return load.Env{
 		Server: server, Nodes: configs, Cycle: number, Namespace: namespace(number), Seed: s.Seed.String(),
-		Operations: s.Writes, Clients: s.clients(), Traits: traits, Sharded: traits.Sharded,
+		Operations: s.Writes, Clients: s.Clients(), Traits: traits, Sharded: traits.Sharded,
 	}
 }
 
@@ -115,7 +115,7 @@ func (d *loadDriver) createClients(ctx context.Context) {
 		Workload:       d.workload,
 		Spread:         p.Workload.Spread,
 		Operations:     p.operations(),
-		Clients:        p.Settings.clients(),
+		Clients:        p.Settings.Clients(),
 		Rate:           p.Settings.Rate,
 		Nodes:          d.nodes.configs(),
 		Elapsed:        d.rec.elapsed,

@@ -59,7 +59,7 @@ func (r *lossRecovery) others() (nodes []int) {
 // would have been quicker than waiting.
 func (r *lossRecovery) reconnectTime() time.Duration {
 	start := r.rec.history.Stages[0]
-	return min(max(minReconnect, start.Ended-start.Began), r.plan.Settings.recoveryLimit())
+	return min(max(minReconnect, start.Ended-start.Began), r.plan.Settings.RecoveryLimit())
 }
 
 func (r *lossRecovery) awaitReconnect(ctx context.Context) error {
@@ -68,7 +68,7 @@ func (r *lossRecovery) awaitReconnect(ctx context.Context) error {
 }
 
 func (r *lossRecovery) awaitChange(ctx context.Context) error {
-	r.killer.staysDown = !r.liveness.awaitChange(ctx, r.plan.Settings.recoveryLimit())
+	r.killer.staysDown = !r.liveness.awaitChange(ctx, r.plan.Settings.RecoveryLimit())
 	return nil
 }
 

@@ -54,7 +54,7 @@ func (p *pacer) AwaitReleased(ctx context.Context) {
 	if p.held != nil {
 		p.held.AwaitReleased(ctx)
 	} else {
-		p.part.Burst(ctx, 2*p.plan.Settings.clients())
+		p.part.Burst(ctx, 2*p.plan.Settings.Clients())
 	}
 }
 

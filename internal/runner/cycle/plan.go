@@ -107,9 +107,9 @@ func (p *plan) operations() int {
 	}
 	s := p.Schedule
 	if p.hasBursts() {
-		total := s.Burst + p.Settings.clients() // for clients.Bursts.Prime
+		total := s.Burst + p.Settings.Clients() // for clients.Bursts.Prime
 		for i := range s.Rounds {
-			total += clients.BurstOperations(s.Burst, p.Settings.clients(), s.Length(i)) + clients.SteadyOperations(p.steadyTime(i))
+			total += clients.BurstOperations(s.Burst, p.Settings.Clients(), s.Length(i)) + clients.SteadyOperations(p.steadyTime(i))
 		}
 		return min(total, maxPlanned)
 	}
@@ -121,9 +121,9 @@ func (p *plan) operations() int {
 	for i, round := range s.Rounds {
 		length := s.Length(i) + timedMargin
 		if p.Settings.Rate > 0 { // such clients cannot slow down
-			most = max(most, int(p.Settings.Rate*(length+p.Settings.recoveryLimit()).Seconds()))
+			most = max(most, int(p.Settings.Rate*(length+p.Settings.RecoveryLimit()).Seconds()))
 		} else {
-			most = max(most, int(timedRate*length.Seconds())+len(round.Faults)*clients.BurstPerClient*p.Settings.clients())
+			most = max(most, int(timedRate*length.Seconds())+len(round.Faults)*clients.BurstPerClient*p.Settings.Clients())
 		}
 	}
 	return min(max(most*len(s.Rounds), p.Settings.Writes), maxPlanned)

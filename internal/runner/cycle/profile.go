@@ -161,7 +161,7 @@ func throughput(h *history.History) int {
 // mayHaveCaused reports whether the profile may explain the failure of a cycle. It slows down calls, so a missed limit of time counts
 // only if the service has had all of that time unobserved.
 func (p *profileRecorder) mayHaveCaused(r metrics.Record) bool {
-	if p.observedUntil > 0 && hasTimedOut(p.rec.history.Liveness, p.observedUntil, p.plan.Settings.recoveryLimit()) {
+	if p.observedUntil > 0 && hasTimedOut(p.rec.history.Liveness, p.observedUntil, p.plan.Settings.RecoveryLimit()) {
 		return false
 	}
 	startedLate := slices.ContainsFunc(p.rec.history.Restarts, func(r history.Restart) bool { return r.TimedOut })

@@ -66,12 +66,3 @@ func readMissing(ctx context.Context, reader cluster.RowReader, n cluster.NodeCo
 	}
 	return nil
 }
-
-// calibrateForCrashes refuses crash points if a node that lacks a key cannot be read. Each point lacks the keys that were written later.
-func calibrateForCrashes(ctx context.Context, c *cycle) error {
-	c.finalList.calibrate(ctx, c.warmUpNamespace(), c.warmer.firstID)
-	if miss := c.rec.history.UnrecognizedMiss; miss != nil && c.plan.System.Traits().ReadsSingleKeys {
-		return fmt.Errorf("read does not recognize a missing key: describe that response under read.not_found (%s)", miss.Detail)
-	}
-	return nil
-}

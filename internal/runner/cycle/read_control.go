@@ -6,6 +6,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/runner/clients"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 )
@@ -59,10 +60,10 @@ func (r *readControl) readWhileDead(ctx context.Context) error {
 // readAfterReturn is the second and the third test.
 func (r *readControl) readAfterReturn(ctx context.Context) error {
 	auditor, _ := r.plan.Server.(unsentAuditor) // only it has dependent invariants
-	deadline := r.rec.elapsed() + r.plan.Settings.recoveryLimit()
+	deadline := r.rec.elapsed() + r.plan.Settings.RecoveryLimit()
 	for _, v := range r.dependent {
 		holds := false
-		poll(ctx, func(int) bool {
+		wait.Poll(ctx, func(int) bool {
 			holds = r.evaluate(ctx, auditor, v).Holds
 			return holds || r.rec.elapsed() > deadline
 		})

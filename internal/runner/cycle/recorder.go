@@ -61,12 +61,6 @@ func newRecorder(p *plan, known *behaviour.Known) *recorder {
 
 func (r *recorder) elapsed() time.Duration { return time.Since(r.started) }
 
-// rewind replaces the history, and sets the clock to a time.
-func (r *recorder) rewind(h history.History, now time.Duration) {
-	r.history = h
-	r.started = time.Now().Add(-now)
-}
-
 // withHistory calls a function under the lock.
 func (r *recorder) withHistory(use func(*history.History)) {
 	r.mu.Lock()

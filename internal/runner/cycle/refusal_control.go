@@ -81,7 +81,7 @@ func (r *Runner) sendLifeAgain(ctx context.Context, refused *cycle, refusals []h
 	}
 	if err == nil {
 		upSince := refused.nodes.upSince
-		life := liveness.Life{Requests: lifeOf(refused), Clients: c.plan.Settings.clients(), Began: refused.rec.started.Sub(upSince)}
+		life := liveness.Life{Requests: lifeOf(refused), Clients: c.plan.Settings.Clients(), Began: refused.rec.started.Sub(upSince)}
 		limited, cancel := context.WithTimeout(ctx, minControlTime+lifeFactor*time.Since(upSince))
 		defer cancel()
 		c.liveness.findCauses(limited, life, refusals)

@@ -68,7 +68,7 @@ func (l *requestLog) findAwaited(ctx context.Context) {
 	l.isAwaited = map[int]bool{}
 	openPorts := map[proxy.Link][]uint16{}
 	for i, r := range l.logged {
-		if !r.Ended.IsZero() || time.Since(r.Sent) < l.plan.Settings.recoveryLimit()/2 {
+		if !r.Ended.IsZero() || time.Since(r.Sent) < l.plan.Settings.RecoveryLimit()/2 {
 			continue
 		}
 		if _, isListed := openPorts[r.Link]; !isListed {

@@ -128,7 +128,7 @@ func (re *rereader) awaitRows(ctx context.Context, s settledRows, hasAgreed bool
 		if isLast || isIntact || metrics.MayLoseEarlierKeys(&re.rec.history) {
 			return r, nil
 		}
-		if !wait.Sleep(ctx, maxPollInterval) {
+		if !wait.Sleep(ctx, wait.MaxPollInterval) {
 			return r, nil
 		}
 	}

@@ -88,7 +88,7 @@ func (g *restartGuard) watch(ctx context.Context, round int, faults *faultProgre
 		return func() {}
 	}
 	const looksPerLimit, checksPerLimit = 50, 4
-	limit := g.plan.Settings.recoveryLimit()
+	limit := g.plan.Settings.RecoveryLimit()
 	interval := limit / looksPerLimit
 	if !g.plan.Schedule.IsTimed() { // its faults wait for the clients, and most such rounds end much sooner
 		interval = limit / checksPerLimit

@@ -94,11 +94,11 @@ func (r *restarter) restart(ctx context.Context, node int) error {
 // readFirst reads a restarted node while it is cut off from the others. The node may still be loading its data, so it gets the recovery
 // limit. If one such wait has failed, the service needs its peers to be read, and later cycles do not wait.
 func (r *restarter) readFirst(ctx context.Context, node int) {
-	deadline := r.rec.elapsed() + r.plan.Settings.recoveryLimit()
+	deadline := r.rec.elapsed() + r.plan.Settings.RecoveryLimit()
 	isDamaged := slices.Contains(r.rec.history.CorruptedNodes(), node)
 	isFollower := func(readings []history.Observation) bool { return r.rec.history.ListsAtLeader && readings[0].Routed }
 	var readings []history.Observation
-	poll(ctx, func(int) bool {
+	wait.Poll(ctx, func(int) bool {
 		readings = r.observer.read(ctx, history.AtFirst, []int{node})
 		if !anyUnreadable(readings) || isDamaged || isFollower(readings) || !r.nodes.isRunning(node) {
 			return true

@@ -147,11 +147,11 @@ func (r *round) runFaults(ctx context.Context) error {
 // event or its node any longer. After the second one, running injections are canceled. The clock starts once the round's burst has been
 // sent.
 func (r *round) limitWaits(ctx context.Context) (stop func()) {
-	patience := r.length*time.Duration(r.plan.attempt) + 2*r.plan.Settings.recoveryLimit()
+	patience := r.length*time.Duration(r.plan.attempt) + 2*r.plan.Settings.RecoveryLimit()
 	limit := injectTimeout
 	if r.plan.Policy.LimitsFaultWaits { // the next round makes better use of the time
 		patience = r.length + timedMargin
-		limit = r.plan.Settings.recoveryLimit()
+		limit = r.plan.Settings.RecoveryLimit()
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	var timer sync.WaitGroup

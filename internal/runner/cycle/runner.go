@@ -12,8 +12,6 @@ import (
 	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/sys/filetree"
-	"chaosctl/internal/sys/simdisk"
-	"chaosctl/internal/sys/simdisk/drive"
 	"chaosctl/metrics"
 	"chaosctl/metrics/check"
 	"chaosctl/metrics/history"
@@ -185,13 +183,4 @@ func (r *Runner) CrashRecord(info history.CycleInfo, interrupted bool, reason st
 	h.Checkers = nil // others may be the reason for the death, and there is nothing to judge
 	verdict, findings := check.Evaluate(&h)
 	return metrics.NewRecord(info, &h, verdict, findings)
-}
-
-// StartCrashTest starts one node, whose directory is on the disk. The recording begins when the node
-// accepts writes, or with its process. The caller must call Close, also after an error.
-func (r *Runner) StartCrashTest(ctx context.Context, number int, disk *simdisk.Disk, o CrashOptions) (*CrashTest, error) {
-	c := r.begin(number, 1)
-	t := &CrashTest{cycle: c, disk: disk, options: o, began: c.rec.started, origin: drive.Now() - c.rec.elapsed()}
-	err := t.start(ctx)
-	return t, err
 }

@@ -52,11 +52,11 @@ func (s Settings) With(o schedule.Options) Settings {
 // Majority returns the smallest quorum that overlaps every other one.
 func Majority(nodes int) int { return nodes/2 + 1 }
 
-// clients is the number of concurrent clients.
-func (s Settings) clients() int { return min(s.Concurrency, s.Writes) }
+// Clients is the number of concurrent clients.
+func (s Settings) Clients() int { return min(s.Concurrency, s.Writes) }
 
-// recoveryLimit is how long the cycle waits for the service after a fault.
-func (s Settings) recoveryLimit() time.Duration { return cmp.Or(s.MaxRecovery, s.SettleTimeout) }
+// RecoveryLimit is how long the cycle waits for the service after a fault.
+func (s Settings) RecoveryLimit() time.Duration { return cmp.Or(s.MaxRecovery, s.SettleTimeout) }
 
 // defaultReadyTimeout bounds the time until started nodes accept requests.
 const defaultReadyTimeout = 10 * time.Second

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 )
@@ -80,7 +81,7 @@ func (s *settler) settle(ctx context.Context, stage history.Stage, nodes []int) 
 		lastChange: now,
 	}
 	var isOver, isLate bool
-	poll(ctx, func(try int) bool {
+	wait.Poll(ctx, func(try int) bool {
 		began := s.rec.elapsed() // a slow reading may show the state of its beginning
 		readsAll := try%readAllEach == 0 || began >= w.deadline || s.plan.System.Traits().Sharded
 		s.readAgain(ctx, w, readsAll)

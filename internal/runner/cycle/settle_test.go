@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 )
@@ -33,7 +34,7 @@ func TestFinalReadWaitsForCopies(t *testing.T) {
 	}{
 		"already equal":                     {true, 0, true, 0},
 		"equal soon":                        {true, 150 * time.Millisecond, true, time.Second},
-		"never equal":                       {true, time.Hour, false, 10*time.Second + maxPollInterval},
+		"never equal":                       {true, time.Hour, false, 10*time.Second + wait.MaxPollInterval},
 		"different since the last settling": {false, 150 * time.Millisecond, false, 0},
 	} {
 		t.Run(name, func(t *testing.T) {

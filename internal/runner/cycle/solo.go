@@ -25,7 +25,7 @@ const (
 // request and this outcome.
 func (r *round) runSolo(ctx context.Context, operation string) error {
 	defer clients.Direct{Load: r.part.Load}.HoldProbes()()
-	limited, cancel := context.WithTimeout(ctx, r.plan.Settings.recoveryLimit())
+	limited, cancel := context.WithTimeout(ctx, r.plan.Settings.RecoveryLimit())
 	defer cancel()
 	if !r.bursts.Rest(limited) { // the first client may still be busy
 		return r.runFaults(ctx)
@@ -108,7 +108,7 @@ func (c *chain) awaitSoloAck(ctx context.Context, bursts *clients.Bursts, hasFai
 // operation may need its data.
 func (c *chain) trySoloAck(ctx context.Context, bursts *clients.Bursts, operation string, hasFailed func() bool) (isAcked bool) {
 	const triesPerLimit = 5
-	limit := c.plan.Settings.recoveryLimit()
+	limit := c.plan.Settings.RecoveryLimit()
 	resting, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	if !bursts.Rest(resting) {

@@ -10,6 +10,7 @@ import (
 	"chaosctl/faults/fault"
 	"chaosctl/internal/metrics/owed"
 	"chaosctl/internal/runner/leases"
+	"chaosctl/internal/sys/wait"
 )
 
 // awaitSupervisors waits for the nodes that a restart policy is bringing back, as long as for any other restart. It records those that are
@@ -45,7 +46,7 @@ func (r *restarter) awaitStable(ctx context.Context) {
 			continue
 		}
 		before := len(n.Exits())
-		poll(ctx, func(int) bool {
+		wait.Poll(ctx, func(int) bool {
 			exits := n.Exits()
 			if len(exits) == 0 || len(exits) >= before+owed.CrashLoop || !r.nodes.isRunning(i) {
 				return true
@@ -67,7 +68,7 @@ func (r *restarter) backoff(nodes []int) time.Duration {
 			pause = max(pause, step*time.Duration(r.crashes(node)-1))
 		}
 	}
-	return min(pause, r.plan.Settings.recoveryLimit()/leastTries)
+	return min(pause, r.plan.Settings.RecoveryLimit()/leastTries)
 }
 
 // crashes counts how often a node has ended by itself since the last fault began.
@@ -89,7 +90,7 @@ func (r *restarter) crashes(node int) (count int) {
 func (r *restarter) awaitLastStarts(ctx context.Context) error {
 	for _, restart := range r.rec.history.Restarts {
 		if restart.Patient && r.crashes(restart.Node) > 0 {
-			poll(ctx, func(int) bool {
+			wait.Poll(ctx, func(int) bool {
 				return r.rec.elapsed()-restart.Started > stableAfter || !r.nodes.isRunning(restart.Node)
 			})
 		}
@@ -109,6 +110,6 @@ func (in *injector) awaitTarget(ctx context.Context, f *scheduledFault, aim faul
 	if slices.ContainsFunc(aim.Among, in.nodes.isRestarting) {
 		limited, cancel := context.WithTimeout(ctx, stableAfter)
 		defer cancel()
-		poll(limited, func(int) bool { return !slices.ContainsFunc(aim.Among, in.nodes.isRestarting) })
+		wait.Poll(limited, func(int) bool { return !slices.ContainsFunc(aim.Among, in.nodes.isRestarting) })
 	}
 }

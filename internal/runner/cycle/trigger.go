@@ -22,7 +22,7 @@ func drawTrigger(p *plan, f *scheduledFault, changes int, earlier trigger) trigg
 	r := p.stream(f.purpose(forMoment))
 	first := max(1, changes/10)
 	if p.Settings.Guarantees.ManualFailover {
-		first = max(first, min(p.Settings.clients()+1, changes/2))
+		first = max(first, min(p.Settings.Clients()+1, changes/2))
 	}
 	at := trigger{
 		sent:  first + r.IntN(max(1, changes/2)),

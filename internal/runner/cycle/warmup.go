@@ -10,6 +10,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/input/unreadable"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
 )
@@ -89,7 +90,7 @@ func (w *warmer) firstWrite(ctx context.Context, space string, writeTimeout, tim
 	deadline := began.Add(timeout)
 	limited, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
-	poll(limited, func(try int) bool {
+	wait.Poll(limited, func(try int) bool {
 		writeCtx, cancel := context.WithTimeout(limited, writeTimeout)
 		defer cancel()
 		node := w.nodes.leader(writeCtx, w.nodes.readable()[0])
@@ -145,7 +146,7 @@ func (w *warmer) acceptsWrites(ctx context.Context, n cluster.NodeConfig, space 
 	retrying, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	promptSince := time.Now()
-	poll(retrying, func(try int) bool {
+	wait.Poll(retrying, func(try int) bool {
 		limited, cancel := context.WithTimeout(ctx, writeTimeout)
 		defer cancel()
 		began := time.Now()
@@ -181,7 +182,7 @@ func (w *warmer) awaitVisible(ctx context.Context, space string) {
 	for _, i := range w.nodes.readable() {
 		n := w.nodes.node(i)
 		nodes.Go(func() {
-			poll(limited, func(int) bool {
+			wait.Poll(limited, func(int) bool {
 				contents, err := w.observer.readWithinLimits(limited, w.load.workload.Read, n.Config(), space)
 				isVisible := err == nil && len(contents.Rows) > 0
 				if isVisible {

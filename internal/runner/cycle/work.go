@@ -63,7 +63,7 @@ func (w *workChecker) awaitWarmUp(ctx context.Context) {
 	}
 	s := w.plan.Settings
 	untilReady := cmp.Or(s.ReadyTimeout, defaultReadyTimeout) - time.Since(w.nodes.upSince)
-	w.awaitAll(ctx, w.pending(false), max(s.recoveryLimit(), untilReady))
+	w.awaitAll(ctx, w.pending(false), max(s.RecoveryLimit(), untilReady))
 }
 
 // await reports whether the invariants have held for the operations since its last success.
@@ -75,7 +75,7 @@ func (w *workChecker) await(ctx context.Context) bool {
 		return w.awaitJudged(ctx)
 	}
 	// Any invariant ends the chain, and the final evaluation gives the verdict.
-	return w.awaitAll(ctx, w.pending(true), w.plan.Settings.recoveryLimit())
+	return w.awaitAll(ctx, w.pending(true), w.plan.Settings.RecoveryLimit())
 }
 
 // awaitJudged is like await, but leaves out the invariants that have never held. Those may only need more load.
@@ -84,7 +84,7 @@ func (w *workChecker) awaitJudged(ctx context.Context) bool {
 		return true
 	}
 	pending := slices.DeleteFunc(w.pending(true), func(p *pendingInvariant) bool { return !p.isJudged })
-	return w.awaitAll(ctx, pending, w.plan.Settings.recoveryLimit())
+	return w.awaitAll(ctx, pending, w.plan.Settings.RecoveryLimit())
 }
 
 // pending returns the invariants to wait for: those that hold eventually, and are not overdue already.

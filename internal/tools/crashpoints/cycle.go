@@ -19,6 +19,7 @@ import (
 	"chaosctl/internal/sys/diskcalls"
 	"chaosctl/internal/sys/durable"
 	"chaosctl/internal/sys/simdisk"
+	"chaosctl/internal/tools/crashpoints/crashnode"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
@@ -34,7 +35,7 @@ type crashCycle struct {
 	hasPeers bool   // in the other cycles of the campaign
 	sweep    *sweep // nil unless the campaign has runner.Sweep
 
-	decisive      cycle.Crash
+	decisive      crashnode.Crash
 	decisivePoint Point
 	gravity       gravity   // of that point
 	trials        []Point   // that follow the points of the recording
@@ -76,11 +77,11 @@ func RunCycle(ctx context.Context, plan *runner.Plan, r *cycle.Runner, number in
 		err = c.checkPoints(ctx, c.trials, c.deadline, live.check)
 	}
 	if err == nil && c.checked == 0 {
-		err = cycle.ErrNoPoint
+		err = crashnode.ErrNoPoint
 	}
 	c.decisive.Checked = c.checked
 	c.decisive.HasStarted = c.hasStarted
-	result := own.CrashResult(ctx, number, began, c.decisive, err)
+	result := crashnode.CycleResult(ctx, &own, number, began, c.decisive, err)
 	if c.sweep != nil {
 		if c.hasLeftovers && result.Record.Verdict == metrics.Pass { // other campaigns have the control for losses
 			err = errors.Join(err, c.sweep.checkOutside(ctx, node, &result.Record))
@@ -92,8 +93,8 @@ func RunCycle(ctx context.Context, plan *runner.Plan, r *cycle.Runner, number in
 
 func (c *crashCycle) checksAll() bool { return c.options.CrashPoints == schedule.AllCrashPoints }
 
-func (c *crashCycle) testOptions() cycle.CrashOptions {
-	o := cycle.CrashOptions{FromStart: c.task.IncludeStart, SeesReads: c.task.Errors}
+func (c *crashCycle) testOptions() crashnode.Options {
+	o := crashnode.Options{FromStart: c.task.IncludeStart, SeesReads: c.task.Errors}
 	if !c.checksAll() {
 		o.MaxGrace = max(c.task.For, time.Second)
 	}
@@ -111,16 +112,16 @@ func (c *crashCycle) run(ctx context.Context, r *cycle.Runner, number int) (err 
 	}
 	if stored == nil || stored.hasPhases() {
 		r.Settings.Concurrency = min(r.Settings.Concurrency, r.Settings.Writes)
-		r.Settings.Writes += laterWrites(r.Settings.Writes) + cycle.ReopeningOperations
+		r.Settings.Writes += laterWrites(r.Settings.Writes) + crashnode.ReopeningOperations
 	}
 	mayUseDrive := (stored == nil || !stored.IsModelled()) && fault.CheckSimulatedDisks() == nil
 	switch {
 	case stored != nil && !stored.IsModelled():
-		err = &cycle.GapError{Reason: "the recording is one of a drive"}
+		err = &crashnode.GapError{Reason: "the recording is one of a drive"}
 	case len(c.service.Images) > 0:
-		err = &cycle.GapError{Reason: "the node runs an image"}
+		err = &crashnode.GapError{Reason: "the node runs an image"}
 	case r.Disk == history.DriveDisk && mayUseDrive:
-		err = &cycle.GapError{Reason: "the failure is one of a drive"}
+		err = &crashnode.GapError{Reason: "the failure is one of a drive"}
 	default:
 		err = c.runOn(ctx, r, number, nil, stored)
 	}
@@ -139,7 +140,7 @@ func (c *crashCycle) run(ctx context.Context, r *cycle.Runner, number int) (err 
 // mayRecordOtherwise reports whether the hook, or the file system of the folder, may be why a recording has failed. A search spends no
 // more time on a node that only seems to wait for its peers.
 func (c *crashCycle) mayRecordOtherwise(ctx context.Context, r *cycle.Runner, err error) bool {
-	_, hasGap := errors.AsType[*cycle.GapError](err)
+	_, hasGap := errors.AsType[*crashnode.GapError](err)
 	mayAwaitPeers := r.Policy.EndsEarly && c.hasPeers && !c.hasStarted && !c.hasExited
 	return hasGap || err != nil && c.checked == 0 && ctx.Err() == nil && !mayAwaitPeers
 }
@@ -170,7 +171,7 @@ func (c *crashCycle) runOn(ctx context.Context, r *cycle.Runner, number int, dis
 	if err := os.MkdirAll(nodeDir(r, number), 0o755); err != nil {
 		return err
 	}
-	test, err := r.StartCrashTest(ctx, number, disk, c.testOptions())
+	test, err := crashnode.Start(ctx, r, number, disk, c.testOptions())
 	defer func() {
 		c.hasExited = test.HasExited()
 		c.hasLeftovers = test.HasLeftovers()
@@ -196,12 +197,12 @@ func (c *crashCycle) runOn(ctx context.Context, r *cycle.Runner, number int, dis
 			deadline = deadline.Add(-left / 2)
 		}
 	}
-	return c.checkPoints(ctx, points, deadline, func(ctx context.Context, p Point) (cycle.Crash, error) { return c.task.check(ctx, test, p) })
+	return c.checkPoints(ctx, points, deadline, func(ctx context.Context, p Point) (crashnode.Crash, error) { return c.task.check(ctx, test, p) })
 }
 
 // prepare gives a test its recording, chooses the trials, and returns the other points. An application is always recorded anew: to read
 // its operations back, the clients need the ids and the sessions that it has given them.
-func (c *crashCycle) prepare(ctx context.Context, test *cycle.CrashTest, stored *recording) (points []Point, err error) {
+func (c *crashCycle) prepare(ctx context.Context, test *crashnode.Test, stored *recording) (points []Point, err error) {
 	var recorded recording
 	if stored != nil && !c.task.isApplication() {
 		recorded = *stored
@@ -265,7 +266,7 @@ func (c *crashCycle) chooseTrials(recorded recording) []Point {
 }
 
 // checkPoints begins no further point after a deadline, unless that is zero.
-func (c *crashCycle) checkPoints(ctx context.Context, points []Point, deadline time.Time, check func(context.Context, Point) (cycle.Crash, error)) error {
+func (c *crashCycle) checkPoints(ctx context.Context, points []Point, deadline time.Time, check func(context.Context, Point) (crashnode.Crash, error)) error {
 	for _, p := range points {
 		began := time.Now()
 		if c.isOver || c.checked > 0 && !deadline.IsZero() && began.After(deadline) {
@@ -273,7 +274,7 @@ func (c *crashCycle) checkPoints(ctx context.Context, points []Point, deadline t
 		}
 		crash, err := check(ctx, p)
 		switch {
-		case c.task.Point == 0 && (errors.Is(err, cycle.ErrNotReached) || errors.Is(err, errRedundant)):
+		case c.task.Point == 0 && (errors.Is(err, crashnode.ErrNotReached) || errors.Is(err, errRedundant)):
 			p.Skipped = err.Error()
 		case err != nil:
 			return fmt.Errorf("crash point %d: %w", p.Number, err)
@@ -300,7 +301,7 @@ func (c *crashCycle) hasResult() bool {
 }
 
 // add keeps a point if it decides the cycle so far.
-func (c *crashCycle) add(p Point, crash cycle.Crash) {
+func (c *crashCycle) add(p Point, crash crashnode.Crash) {
 	c.checked++
 	gravity := c.known.gravityOf(crash)
 	p.Acknowledged = crash.Acknowledged
@@ -323,6 +324,6 @@ func (c *crashCycle) evidence(p Point) []int {
 	}
 }
 
-func (t Task) check(ctx context.Context, test *cycle.CrashTest, p Point) (cycle.Crash, error) {
+func (t Task) check(ctx context.Context, test *crashnode.Test, p Point) (crashnode.Crash, error) {
 	return test.Check(ctx, p.moment, durable.Cut{State: p.state, TearsAppends: t.TearsAppends, Seed: uint64(t.Campaign.Seed) + uint64(p.Number)})
 }

@@ -18,10 +18,10 @@ import (
 	"chaosctl/internal/input/textfile"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/crashplan"
-	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/sys/durable"
 	"chaosctl/internal/sys/keepdata"
 	"chaosctl/internal/sys/simdisk/drive"
+	"chaosctl/internal/tools/crashpoints/crashnode"
 	"chaosctl/metrics/history"
 )
 
@@ -42,7 +42,7 @@ type storedRecording struct {
 	Ready      time.Duration
 	Operations []timedOperation
 	Model      durable.Recording
-	Life       cycle.Life
+	Life       crashnode.Life
 }
 
 // HasRecording reports whether the run can be repeated.
@@ -121,9 +121,9 @@ func writeRecording(t Task, r recording) error {
 }
 
 // restore gives a test the stored recording. The workload runs again, so that the adapter learns the keys.
-func restore(ctx context.Context, test *cycle.CrashTest, recorded recording) error {
-	load := cycle.Load{Most: len(recorded.History.Operations), WantsMore: func(int) bool { return true }}
-	err := test.Record(ctx, load, func(int) *cycle.Load { return nil })
+func restore(ctx context.Context, test *crashnode.Test, recorded recording) error {
+	load := crashnode.Load{Most: len(recorded.History.Operations), WantsMore: func(int) bool { return true }}
+	err := test.Record(ctx, load, func(int) *crashnode.Load { return nil })
 	test.Recording = recorded.Recording
 	return err
 }

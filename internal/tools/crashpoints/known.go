@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"chaosctl/internal/runner/cycle"
+	"chaosctl/internal/tools/crashpoints/crashnode"
 	"chaosctl/metrics"
 )
 
@@ -27,7 +28,7 @@ type knownFailures struct {
 	cycle   int
 }
 
-func (k knownFailures) gravityOf(crash cycle.Crash) gravity {
+func (k knownFailures) gravityOf(crash crashnode.Crash) gravity {
 	switch {
 	case crash.Verdict == metrics.Pass:
 		return passed

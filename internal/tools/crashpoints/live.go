@@ -11,6 +11,7 @@ import (
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/cycle/calls"
 	"chaosctl/internal/sys/filetree"
+	"chaosctl/internal/tools/crashpoints/crashnode"
 	"chaosctl/metrics"
 )
 
@@ -23,7 +24,7 @@ type liveChecker struct {
 	service system.Kind
 	runner  *cycle.Runner
 	number  int // of the cycle
-	options cycle.CrashOptions
+	options crashnode.Options
 
 	skips        map[reaction]error
 	failedStarts int // in a row
@@ -39,17 +40,17 @@ type reaction struct {
 // maxFailedStarts ends the trials of a node that needs the drive, or cannot have the filter.
 const maxFailedStarts = 2
 
-func (l *liveChecker) check(ctx context.Context, p Point) (cycle.Crash, error) {
+func (l *liveChecker) check(ctx context.Context, p Point) (crashnode.Crash, error) {
 	t := *p.trial
 	key := reaction{t.Occurrence, t.Kind, t.IsShort, t.CutsPower}
 	if err := l.skips[key]; err != nil {
-		return cycle.Crash{}, err
+		return crashnode.Crash{}, err
 	}
 	if l.failedStarts >= maxFailedStarts {
-		return cycle.Crash{}, fmt.Errorf("%w: it does not start", cycle.ErrNotReached)
+		return crashnode.Crash{}, fmt.Errorf("%w: it does not start", crashnode.ErrNotReached)
 	}
 	crash, err := l.run(ctx, t)
-	if errors.Is(err, cycle.ErrNotReached) {
+	if errors.Is(err, crashnode.ErrNotReached) {
 		l.skips[key] = err
 	} else if crash.HasExited {
 		l.skips[key] = errRedundant
@@ -62,7 +63,7 @@ func (l *liveChecker) check(ctx context.Context, p Point) (cycle.Crash, error) {
 
 // blame runs a failed trial without its error, and returns that result if it fails in the same way. A store that never syncs loses writes
 // at the power cut of the ending, and not by the error before it.
-func (l *liveChecker) blame(ctx context.Context, t cycle.Trial, failed cycle.Crash) cycle.Crash {
+func (l *liveChecker) blame(ctx context.Context, t crashnode.Trial, failed crashnode.Crash) crashnode.Crash {
 	t.IsControl = true
 	t.IsShort = false
 	control, err := l.run(ctx, t)
@@ -72,25 +73,25 @@ func (l *liveChecker) blame(ctx context.Context, t cycle.Trial, failed cycle.Cra
 	return failed
 }
 
-func (l *liveChecker) run(ctx context.Context, t cycle.Trial) (_ cycle.Crash, err error) {
+func (l *liveChecker) run(ctx context.Context, t crashnode.Trial) (_ crashnode.Crash, err error) {
 	dir := nodeDir(l.runner, l.number)
 	if err := errors.Join(filetree.Remove(filepath.Dir(dir)), os.MkdirAll(dir, 0o755)); err != nil {
-		return cycle.Crash{}, err
+		return crashnode.Crash{}, err
 	}
 	r := *l.runner
 	r.Settings.Writes = t.Before + t.Within + t.After
-	test, err := r.StartCrashTest(ctx, l.number, nil, cycle.CrashOptions{MaxGrace: l.options.MaxGrace, Trial: &t})
+	test, err := crashnode.Start(ctx, &r, l.number, nil, crashnode.Options{MaxGrace: l.options.MaxGrace, Trial: &t})
 	defer func() {
 		if closeErr := test.Close(ctx); closeErr != nil {
 			err = closeErr
 		}
 	}()
 	if ctx.Err() != nil {
-		return cycle.Crash{}, context.Cause(ctx)
+		return crashnode.Crash{}, context.Cause(ctx)
 	}
 	if err != nil {
 		l.failedStarts++
-		return cycle.Crash{}, fmt.Errorf("%w: %w", cycle.ErrNotReached, err)
+		return crashnode.Crash{}, fmt.Errorf("%w: %w", crashnode.ErrNotReached, err)
 	}
 	l.failedStarts = 0
 	_, stopActions := (&recorder{task: l.task, test: test, service: l.service}).startActions(ctx)

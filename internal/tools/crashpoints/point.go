@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"chaosctl/internal/runner/crashplan"
-	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/sys/durable"
+	"chaosctl/internal/tools/crashpoints/crashnode"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
@@ -52,13 +52,13 @@ type Point struct {
 
 	LacksOperations bool `json:"lacks_operations,omitempty"` // that an application had acknowledged
 
-	moment cycle.Moment
+	moment crashnode.Moment
 	state  durable.State
-	trial  *cycle.Trial  // of a live point
-	cost   time.Duration // the same
+	trial  *crashnode.Trial // of a live point
+	cost   time.Duration    // the same
 }
 
-func pointAt(m cycle.Moment, state durable.State) Point {
+func pointAt(m crashnode.Moment, state durable.State) Point {
 	return Point{
 		Flush: m.Flush + 1, IsStart: m.Phase == crashplan.Start, IsEnd: m.IsEnd, IsTorn: state == durable.Torn,
 		Keeps: map[durable.State]string{durable.WithMetadata: "metadata", durable.WithLastWrite: "last write", durable.WithOverwrites: "overwrites"}[state],
@@ -66,7 +66,7 @@ func pointAt(m cycle.Moment, state durable.State) Point {
 	}
 }
 
-func pointOf(t cycle.Trial) Point {
+func pointOf(t crashnode.Trial) Point {
 	return Point{
 		Fault: t.Kind, Phase: t.Phase, Call: t.Name, File: t.File,
 		IsLive: true, Variant: t.Variant, IsShort: t.IsShort, Ending: t.Ending, trial: &t,

@@ -7,8 +7,8 @@ import (
 
 	"chaosctl/cluster/system"
 	"chaosctl/internal/runner"
-	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/tools/crashpoints/crashnode"
 	"chaosctl/runner/load/application"
 )
 
@@ -33,7 +33,7 @@ const (
 
 // recording has the operations that decide which flushes are checked.
 type recording struct {
-	cycle.Recording
+	crashnode.Recording
 	Operations []timedOperation
 }
 
@@ -61,7 +61,7 @@ func (t Task) isApplication() bool { return t.Campaign.Workload == application.W
 // recorder makes a new recording.
 type recorder struct {
 	task    Task
-	test    *cycle.CrashTest
+	test    *crashnode.Test
 	service system.Kind
 
 	log             operationLog
@@ -76,16 +76,16 @@ func (r *recorder) record(ctx context.Context) (recording, error) {
 	actionsEnded, stopActions := r.startActions(ctx)
 	defer stopActions()
 	least := r.task.Campaign.Writes
-	first := cycle.Load{Slow: least, Most: r.task.firstWrites(r.service), WantsMore: func(done int) bool {
+	first := crashnode.Load{Slow: least, Most: r.task.firstWrites(r.service), WantsMore: func(done int) bool {
 		mayShowMore := r.test.Elapsed()-r.test.Ready < r.task.For && (!r.hasSeenEnough(done) || !wait.IsClosed(actionsEnded))
 		return r.test.HasRoom(maxRecordedBytes) && (done < least || mayShowMore)
 	}}
 	if r.task.For > 0 {
 		first.Slow = min(least, runner.DefaultWrites)
 	}
-	err := r.test.Record(ctx, first, func(done int) *cycle.Load {
+	err := r.test.Record(ctx, first, func(done int) *crashnode.Load {
 		stopActions()
-		return &cycle.Load{Slow: min(done, minLaterWrites), Most: laterWrites(done), WantsMore: func(int) bool {
+		return &crashnode.Load{Slow: min(done, minLaterWrites), Most: laterWrites(done), WantsMore: func(int) bool {
 			return r.test.HasRoom(maxRecordedBytes + maxRecordedBytes/laterShare)
 		}}
 	})

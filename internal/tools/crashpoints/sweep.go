@@ -13,6 +13,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/input/secret"
 	"chaosctl/internal/runner/cycle"
+	"chaosctl/internal/tools/crashpoints/crashnode"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
@@ -73,7 +74,7 @@ func (s *sweep) checkOutside(ctx context.Context, control cycle.Runner, record *
 	return s.emit(event.StepStarted, s.coverage)
 }
 
-func (s *sweep) report(p Point, crash cycle.Crash, took time.Duration) error {
+func (s *sweep) report(p Point, crash crashnode.Crash, took time.Duration) error {
 	if p.Skipped != "" {
 		p.Verdict = metrics.Inconclusive
 		return s.emit(event.StepFinished, p)
@@ -97,7 +98,7 @@ func (s *sweep) report(p Point, crash cycle.Crash, took time.Duration) error {
 }
 
 // finish gives a result the log of its point, which the sandbox would take along, and the reason why the points ended early.
-func (s *sweep) finish(ctx context.Context, result *cycle.Result, decisive cycle.Crash, err error) {
+func (s *sweep) finish(ctx context.Context, result *cycle.Result, decisive crashnode.Crash, err error) {
 	if ctx.Err() != nil { // the shard reports the interruption
 		err = nil
 	}
@@ -115,7 +116,7 @@ func (s *sweep) finish(ctx context.Context, result *cycle.Result, decisive cycle
 	}
 }
 
-func (s *sweep) writeLog(path string, crash cycle.Crash) error {
+func (s *sweep) writeLog(path string, crash crashnode.Crash) error {
 	return os.WriteFile(path, []byte(s.runner.Redactor.Text(string(crash.Log))), 0o644)
 }
 

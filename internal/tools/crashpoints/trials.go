@@ -10,9 +10,9 @@ import (
 
 	"chaosctl/internal/input/faultexpr"
 	"chaosctl/internal/runner/crashplan"
-	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/cycle/calls"
 	"chaosctl/internal/sys/filecall"
+	"chaosctl/internal/tools/crashpoints/crashnode"
 )
 
 // Limits of trials.
@@ -62,7 +62,7 @@ func (r recording) trials(t Task) (points []Point) {
 	return points
 }
 
-func (p trialPlanner) trialsAt(o calls.Occurrence) (all []cycle.Trial) {
+func (p trialPlanner) trialsAt(o calls.Occurrence) (all []crashnode.Trial) {
 	base := p.route(o)
 	for _, f := range crashplan.FaultsAt(crashplan.Node, o.Call) {
 		if !p.needsTrial(f, o) {
@@ -93,8 +93,8 @@ func (p trialPlanner) needsTrial(f crashplan.Fault, o calls.Occurrence) bool {
 
 // route returns a trial with the load that leads to a call. After it, the node goes on until that call should have come again: a failed
 // flush of a table often does its damage with the next one.
-func (p trialPlanner) route(o calls.Occurrence) cycle.Trial {
-	t := cycle.Trial{Occurrence: o, IsOnModel: p.IsModelled()}
+func (p trialPlanner) route(o calls.Occurrence) crashnode.Trial {
+	t := crashnode.Trial{Occurrence: o, IsOnModel: p.IsModelled()}
 	began := p.Began[o.Phase]
 	first := p.operationsBefore(cmp.Or(p.Began[crashplan.Recovery], p.FlushTime(p.FlushCount()-1)))
 	period := 0
@@ -110,7 +110,7 @@ func (p trialPlanner) route(o calls.Occurrence) cycle.Trial {
 		t.Within = slack*(p.operationsBefore(o.At)-p.operationsBefore(began)+period) + t.Before + minAfter
 	}
 	if o.Phase == crashplan.Reopening {
-		t.Within = cycle.ReopeningOperations
+		t.Within = crashnode.ReopeningOperations
 	}
 	t.Patience = slack*(o.At-began) + minPatience
 	t.After = min(slack*period, first) + minAfter
@@ -142,7 +142,7 @@ func (p trialPlanner) timeOf(operations int) time.Duration {
 }
 
 // cost estimates the time of a trial, which starts the node at least twice.
-func (p trialPlanner) cost(t cycle.Trial) time.Duration {
+func (p trialPlanner) cost(t crashnode.Trial) time.Duration {
 	start := p.Ready
 	if recovered, ok := p.Began[crashplan.LaterLoad]; ok { // the first start includes the planning of a long workload
 		start = min(start, recovered-p.Began[crashplan.Recovery])

@@ -1,4 +1,4 @@
-package cycle
+package crashnode
 
 import (
 	"cmp"
@@ -13,6 +13,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/runner/crashplan"
+	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/cycle/calls"
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/sys/durable"
@@ -31,7 +32,7 @@ const defaultStopGrace = 10 * time.Second
 // lifeDriver leads the node of a crash test through its phases: load, recovery, later load, stop and reopening. It records the node's calls
 // on files meanwhile.
 type lifeDriver struct {
-	cycle    *cycle
+	node     *cycle.SingleNode
 	recorder diskRecorder
 	log      *calls.Log
 	reader   *crashReader
@@ -96,7 +97,7 @@ func (l *lifeDriver) enter(phase crashplan.Phase) {
 
 // createClients creates the clients of the workload. It wraps their reads, so that the log knows when a client's read is in flight.
 func (l *lifeDriver) createClients(ctx context.Context) {
-	workload := &l.cycle.load.workload
+	workload := l.node.Load()
 	begin := workload.Begin
 	workload.Begin = func(c load.Call) load.Request {
 		r := begin(c)
@@ -109,40 +110,30 @@ func (l *lifeDriver) createClients(ctx context.Context) {
 		}
 		return r
 	}
-	l.cycle.load.createClients(ctx)
+	l.node.CreateClients(ctx)
 }
 
 // send runs at most "most" operations, in batches. It stops early if the node ends, or if wantsMore returns false for the number of
 // operations so far.
 func (l *lifeDriver) send(ctx context.Context, most, batch int, wantsMore func(done int) bool) {
-	c := l.cycle
-	end := min(l.done+most, c.plan.Settings.Writes)
-	for l.done < end && ctx.Err() == nil && c.nodes.isRunning(0) && wantsMore(l.done) {
+	end := min(l.done+most, l.node.Settings.Writes)
+	l.node.Send(ctx, func() int {
+		if l.done >= end || !wantsMore(l.done) {
+			return 0
+		}
 		count := min(batch, end-l.done)
-		c.load.clients.Take(count).Run(ctx, 0)
 		l.done += count
-	}
-	c.load.recordOperations()
-}
-
-// kill ends the node, and moves its exits and the new lines of its log into the history.
-func (l *lifeDriver) kill(ctx context.Context) error {
-	c := l.cycle
-	n := c.nodes.node(0)
-	if err := n.Kill(context.WithoutCancel(ctx)); err != nil {
-		return err
-	}
-	c.nodes.recordExits()
-	return c.logs.scan(0, n)
+		return count
+	})
 }
 
 // endLoad kills the node after its first load.
 func (l *lifeDriver) endLoad(ctx context.Context) error {
 	from := l.elapsed()
-	if err := l.kill(ctx); err != nil {
+	if err := l.node.Kill(ctx); err != nil {
 		return err
 	}
-	exits := l.cycle.rec.history.Exits
+	exits := l.node.History().Exits
 	for _, e := range exits[max(0, len(exits)-1):] { // the kill may have met a process that was just ending
 		hasOwnStatus := strings.HasPrefix(e.Status, "exit status") && e.Status != "exit status 137" // 137 is that of SIGKILL
 		if !e.Expected || hasOwnStatus {
@@ -150,47 +141,44 @@ func (l *lifeDriver) endLoad(ctx context.Context) error {
 		}
 	}
 	l.markEnd(crashplan.Load)
-	l.cycle.rec.addWindow(endWindow(schedule.KillPointFault, from, l.elapsed()))
+	l.node.AddWindow(endWindow(schedule.KillPointFault, from, l.elapsed()))
 	return nil
 }
 
 // restart starts the node, and polls until it can be read. It returns why the node does not serve, or "". Once isHarmed is closed, a fault
 // has hit this start, so restart gives up after the next failed read.
 func (l *lifeDriver) restart(ctx context.Context, phase crashplan.Phase, isHarmed <-chan struct{}) (problem string) {
-	c := l.cycle
 	l.enter(phase)
-	ready, cancel := c.plan.Settings.RestartContext(ctx)
+	ready, cancel := l.node.Settings.RestartContext(ctx)
 	defer cancel()
-	restart := c.nodes.startJoined(ready, 0)
-	c.rec.addRestarts(restart)
+	restart := l.node.Restart(ready)
 	if restart.Ready == history.Never {
 		return restart.Error
 	}
-	poll(ready, func(int) bool {
+	wait.Poll(ready, func(int) bool {
 		problem = l.reader.probe(ready)
-		return problem == "" || !c.nodes.isRunning(0) || wait.IsClosed(isHarmed)
+		return problem == "" || !l.node.IsRunning() || wait.IsClosed(isHarmed)
 	})
 	return problem
 }
 
 // stop sends SIGTERM, and kills the node after its grace period. It reports whether the node has ended before that.
 func (l *lifeDriver) stop(ctx context.Context) (isClean bool, _ error) {
-	c := l.cycle
-	grace := cmp.Or(cluster.FactsOf(c.plan.Server).StopGrace[0], defaultStopGrace)
+	grace := cmp.Or(cluster.FactsOf(l.node.Server).StopGrace[0], defaultStopGrace)
 	patient, cancel := context.WithTimeout(ctx, min(grace, cmp.Or(l.maxGrace, grace)))
 	defer cancel()
 	from := l.elapsed()
-	process := c.nodes.node(0).Process()
+	process := l.node.Node().Process()
 	if wait.IsClosed(process.Exited()) {
-		return false, l.kill(ctx)
+		return false, l.node.Kill(ctx)
 	}
 	l.enter(crashplan.Stop)
 	_ = process.Signal(syscall.SIGTERM) // it fails for a node that has just ended
 	isClean = wait.For(patient, process.Exited())
-	err := l.kill(ctx)
-	for i, e := range c.rec.history.Exits {
+	err := l.node.Kill(ctx)
+	for i, e := range l.node.History().Exits {
 		if e.At >= from {
-			c.rec.history.Exits[i] = history.Exit{At: e.At, Expected: true, Status: e.Status}
+			l.node.History().Exits[i] = history.Exit{At: e.At, Expected: true, Status: e.Status}
 		}
 	}
 	w := endWindow(stopFault, from, l.elapsed())
@@ -199,7 +187,7 @@ func (l *lifeDriver) stop(ctx context.Context) (isClean bool, _ error) {
 	if !isClean {
 		w.Facts["killed_after_grace"] = 1
 	}
-	c.rec.addWindow(w)
+	l.node.AddWindow(w)
 	l.markEnd(crashplan.Stop)
 	return isClean, err
 }
@@ -224,14 +212,14 @@ func (l *lifeDriver) run(ctx context.Context, phase crashplan.Phase, load Load) 
 	l.enter(phase)
 	l.send(ctx, load.Slow, load.Slow, always)
 	err = speedUp()
-	l.send(ctx, load.Most-load.Slow, batchPerClient*l.cycle.plan.Settings.clients(), load.WantsMore)
+	l.send(ctx, load.Most-load.Slow, batchPerClient*l.node.Settings.Clients(), load.WantsMore)
 	return errors.Join(context.Cause(ctx), err)
 }
 
 // Record completes the Recording with a load, a kill, the recovery, a later load, a clean stop and the reopening. It calls next before the
 // kill, with the number of operations so far. next returns the later load, or nil to end the recording with the kill.
-func (t *CrashTest) Record(ctx context.Context, first Load, next func(done int) *Load) error {
-	ctx, release := t.cycle.rec.interruptible(ctx)
+func (t *Test) Record(ctx context.Context, first Load, next func(done int) *Load) error {
+	ctx, release := t.node.Interruptible(ctx)
 	defer release()
 	defer t.recorder.watch(ctx)()
 	l := t.life
@@ -247,12 +235,12 @@ func (t *CrashTest) Record(ctx context.Context, first Load, next func(done int) 
 	}
 	t.saveLife()
 	firstLife := t.Recording
-	t.healthyLog = t.cycle.logs.scanned[0]
+	t.healthyLog = t.node.LogSize()
 	var err error
 	if later != nil {
 		err = t.recordLaterPhases(ctx, *later)
 	}
-	err = errors.Join(err, l.kill(ctx), t.recorder.end(&t.Recording))
+	err = errors.Join(err, l.node.Kill(ctx), t.recorder.end(&t.Recording))
 	t.saveLife()
 	t.model.Close()
 	t.hasRecorded = true
@@ -267,7 +255,7 @@ func (t *CrashTest) Record(ctx context.Context, first Load, next func(done int) 
 // ReopeningOperations limits the operations that a reopened node gets. They end at its first acknowledged write.
 const ReopeningOperations = 10
 
-func (t *CrashTest) recordLaterPhases(ctx context.Context, later Load) (err error) {
+func (t *Test) recordLaterPhases(ctx context.Context, later Load) (err error) {
 	l := t.life
 	if isServing, err := t.recordRestart(ctx, crashplan.Recovery); !isServing {
 		return err
@@ -284,33 +272,32 @@ func (t *CrashTest) recordLaterPhases(ctx context.Context, later Load) (err erro
 	if isServing, err := t.recordRestart(ctx, crashplan.Reopening); !isServing {
 		return err
 	}
-	clients := t.cycle.load.clients
-	acked := clients.Acked()
-	l.send(ctx, ReopeningOperations, 1, func(int) bool { return clients.Acked() == acked })
+	acked := t.node.Acked()
+	l.send(ctx, ReopeningOperations, 1, func(int) bool { return t.node.Acked() == acked })
 	l.markEnd(crashplan.Reopening)
 	return nil
 }
 
 // recordRestart restarts the node during the recording. If that fails, the recording ends, and the failed start stays out of the history.
 // The hook on calls may have caused it, so the verdict is left to the crash points, which restart the node without the hook.
-func (t *CrashTest) recordRestart(ctx context.Context, phase crashplan.Phase) (isServing bool, err error) {
-	h := &t.cycle.rec.history
+func (t *Test) recordRestart(ctx context.Context, phase crashplan.Phase) (isServing bool, err error) {
+	h := t.node.History()
 	before := *h
 	problem := t.life.restart(ctx, phase, nil)
 	if problem == "" {
 		return true, nil
 	}
-	t.Omission = fmt.Sprintf("the recording ends with its %s, which failed: %.200s", phase, t.cycle.plan.Redactor.Text(problem))
-	err = t.life.kill(ctx)
+	t.Omission = fmt.Sprintf("the recording ends with its %s, which failed: %.200s", phase, t.node.Redactor.Text(problem))
+	err = t.node.Kill(ctx)
 	*h = before
 	return false, err
 }
 
-func (t *CrashTest) saveLife() {
+func (t *Test) saveLife() {
 	l := t.life
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	t.History = t.cycle.rec.history
+	t.History = *t.node.History()
 	t.Began = l.began
 	t.Marks = slices.Clone(l.marks)
 	t.Calls = l.log.Firsts()

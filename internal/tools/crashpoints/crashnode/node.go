@@ -1,16 +1,19 @@
-package cycle
+// Package crashnode runs the one node of a cycle with crash points. It records the node's disk and restarts the node on states of that
+// recording, or gives one of its calls a fault. Package crashpoints chooses the points.
+package crashnode
 
 import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"os/exec"
 	"slices"
 	"time"
 
-	"chaosctl/cluster"
 	"chaosctl/cluster/system"
+	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/sys/callhook"
 	"chaosctl/internal/sys/durable"
 	"chaosctl/internal/sys/simdisk"
@@ -20,24 +23,23 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// CrashOptions say what a CrashTest is for.
-type CrashOptions struct {
+// Options say what a Test is for.
+type Options struct {
 	FromStart bool          // the recording begins with the node's process
 	SeesReads bool          // record reads too; that slows the node down, and only injected errors need it
 	MaxGrace  time.Duration // the longest wait for the node after SIGTERM; 0 for no limit
 	Trial     *Trial        // if set, the test runs this trial and records nothing
 }
 
-// CrashTest records the disk of one node during a workload. For each crash point, it then loads what that crash would have left on the
-// disk, restarts the node, and checks its data. With CrashOptions.Trial, it injects one real fault instead.
-type CrashTest struct {
+// Test records the disk of one node during a workload. For each crash point, it then loads what that crash would have left on the
+// disk, restarts the node, and checks its data. With Options.Trial, it injects one real fault instead.
+type Test struct {
 	Recording
-	cycle *cycle
-	disk  *simdisk.Disk // nil if the model records, in an ordinary directory
+	node *cycle.SingleNode
+	disk *simdisk.Disk // nil if the model records, in an ordinary directory
 
-	options     CrashOptions
+	options     Options
 	life        *lifeDriver
-	began       time.Time // the start of the history, before any crash point has rewound it
 	recorder    diskRecorder
 	model       *durable.Model // follows the calls of the node, also on a drive
 	leftovers   *durable.Leftovers
@@ -50,11 +52,21 @@ type CrashTest struct {
 // flushDelay makes each recorded flush slow, so that an acknowledgement that does not wait for it arrives before it ends.
 const flushDelay = 2 * time.Millisecond
 
-func (t *CrashTest) start(ctx context.Context) error {
-	c := t.cycle
+// maxHealthyLog is the number of bytes of the log before any crash with which the log of a restart is compared.
+const maxHealthyLog = 32 << 10
+
+// Start starts one node, whose directory is on the disk. The recording begins when the node accepts writes, or with its process. The
+// caller must call Close, also after an error.
+func Start(ctx context.Context, r *cycle.Runner, number int, disk *simdisk.Disk, o Options) (*Test, error) {
+	node := r.NewSingleNode(number)
+	t := &Test{node: node, disk: disk, options: o, origin: drive.Now() - node.Elapsed()}
+	err := t.start(ctx)
+	return t, err
+}
+
+func (t *Test) start(ctx context.Context) error {
 	fromStart := t.options.FromStart
-	c.inspector.ignoresAssertions = true
-	ctx, release := c.rec.interruptible(ctx)
+	ctx, release := t.node.Interruptible(ctx)
 	defer release()
 	isRecording := false
 	record := func() error {
@@ -62,7 +74,7 @@ func (t *CrashTest) start(ctx context.Context) error {
 		return t.recorder.record()
 	}
 	follow := t.chooseRecorder()
-	c.nodes.beforeStart = func(cmd *exec.Cmd) error {
+	beforeStart := func(cmd *exec.Cmd) error {
 		if t.hasRecorded { // the hook could disturb a recovery, and nothing follows those starts
 			return nil
 		}
@@ -73,7 +85,7 @@ func (t *CrashTest) start(ctx context.Context) error {
 		}
 		return follow(cmd)
 	}
-	if err := c.startNodes(ctx); err != nil {
+	if err := t.node.Start(ctx, beforeStart); err != nil {
 		return err
 	}
 	if err := t.life.reader.prepare(ctx); err != nil {
@@ -84,14 +96,15 @@ func (t *CrashTest) start(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := c.warmUp(ctx); err != nil {
+	if err := t.node.WarmUp(ctx); err != nil {
 		return err
 	}
 	t.leftovers.BeginWork()
-	if err := calibrateForCrashes(ctx, c); err != nil {
-		return err
+	t.node.CalibrateRead(ctx)
+	if miss := t.node.History().UnrecognizedMiss; miss != nil && t.node.System.ReadsSingleKeys { // each point lacks the keys written later
+		return fmt.Errorf("read does not recognize a missing key: describe that response under read.not_found (%s)", miss.Detail)
 	}
-	t.Ready = c.rec.elapsed()
+	t.Ready = t.node.Elapsed()
 	t.life.createClients(ctx)
 	if !isRecording && t.options.Trial == nil {
 		if err := record(); err != nil {
@@ -102,28 +115,21 @@ func (t *CrashTest) start(ctx context.Context) error {
 }
 
 // Observe calls a function for the operations on files, as durable.Model.Observe does.
-func (t *CrashTest) Observe(observer func(operation, file string)) { t.model.Observe(observer) }
+func (t *Test) Observe(observer func(operation, file string)) { t.model.Observe(observer) }
 
 // HasRoom reports whether the recording is complete so far, and smaller than a limit.
-func (t *CrashTest) HasRoom(maxBytes int64) bool { return t.recorder.hasRoom(maxBytes) }
+func (t *Test) HasRoom(maxBytes int64) bool { return t.recorder.hasRoom(maxBytes) }
 
 // Elapsed returns the time on the clock of the recording.
-func (t *CrashTest) Elapsed() time.Duration { return time.Since(t.began) }
+func (t *Test) Elapsed() time.Duration { return time.Since(t.node.Began) }
 
 // ActionTarget returns the node for the actions of its system.
-func (t *CrashTest) ActionTarget() system.ActionTarget {
-	n := t.cycle.nodes.node(0)
-	return system.ActionTarget{Server: t.cycle.plan.Server, Node: n.Config(), Nodes: t.cycle.nodes.configs(), Run: n.Run}
-}
+func (t *Test) ActionTarget() system.ActionTarget { return t.node.ActionTarget() }
 
 // Close removes the node.
-func (t *CrashTest) Close(ctx context.Context) error {
-	c := t.cycle
+func (t *Test) Close(ctx context.Context) error {
 	t.model.Close()
-	if c.nodes.exists() {
-		c.deployment.cleanup.push(c.nodes.cluster.Close)
-	}
-	return c.deployment.cleanup.run(ctx)
+	return t.node.Close(ctx)
 }
 
 // Crash is the result of one crash point.
@@ -141,7 +147,7 @@ type Crash struct {
 	TornAppends     []string               // the files whose appends were torn
 	NeedsTornAppend bool                   // the point fails, and passes with whole appends
 
-	// The caller of Runner.CrashResult sets these.
+	// The caller of CycleResult sets these.
 	HasStarted bool // the node has served on its own
 	Point      string
 	Checked    int // the number of points checked, including this one
@@ -152,7 +158,7 @@ type Crash struct {
 
 // Check restarts the node on the disk that a crash at a moment leaves, and judges its data. If the point fails with a torn append, Check
 // repeats it with whole appends, to learn whether the tear matters.
-func (t *CrashTest) Check(ctx context.Context, m Moment, cut durable.Cut) (Crash, error) {
+func (t *Test) Check(ctx context.Context, m Moment, cut durable.Cut) (Crash, error) {
 	state, err := t.recorder.load(&t.Recording, m, cut)
 	if err != nil {
 		return Crash{}, err
@@ -162,7 +168,7 @@ func (t *CrashTest) Check(ctx context.Context, m Moment, cut durable.Cut) (Crash
 		if fault := m.Fault(cut.State); fault != stopFault {
 			addCrash(&h, fault, m.At, t.IsModelled(), t.Limit())
 		}
-		return t.restart(ctx, h, m.At, t.cycle.logs.scanned[0])
+		return t.restart(ctx, h, m.At, t.node.LogSize())
 	}
 	crash, err := restart()
 	crash.Loss = state.loss
@@ -187,40 +193,37 @@ func (t *CrashTest) Check(ctx context.Context, m Moment, cut durable.Cut) (Crash
 
 // restart starts the node on the mounted disk, and judges it by the history up to its crash. Unless it passes, the result includes the
 // node's log from the offset logStart on.
-func (t *CrashTest) restart(ctx context.Context, h history.History, at time.Duration, logStart int64) (Crash, error) {
-	c := t.cycle
-	ctx, release := c.rec.interruptible(ctx)
+func (t *Test) restart(ctx context.Context, h history.History, at time.Duration, logStart int64) (Crash, error) {
+	ctx, release := t.node.Interruptible(ctx)
 	defer release()
 	for i := range h.FaultWindows {
-		h.FaultWindows[i].ID = WindowID(c.plan.number, i)
+		h.FaultWindows[i].ID = cycle.WindowID(t.node.Number, i)
 	}
-	c.rec.rewind(h, at+time.Millisecond) // the history goes on after the cut
-	if err := c.restarter.restartTogether(ctx, []int{0}); err != nil {
+	t.node.Rewind(h, at+time.Millisecond) // the history goes on after the cut
+	if err := t.node.Recover(ctx); err != nil {
 		return Crash{}, err
 	}
 	unreadable := ""
-	if c.nodes.isRunning(0) && at >= t.Ready { // before, the set-up that reads need may be missing
-		unreadable = t.life.reader.read(ctx, t.began.Add(at))
+	if t.node.IsRunning() && at >= t.Ready { // before, the set-up that reads need may be missing
+		unreadable = t.life.reader.read(ctx, t.node.Began.Add(at))
 	}
-	if store, ok := c.plan.Server.(cluster.Inspector); ok && c.nodes.isRunning(0) {
-		c.inspector.checkIntegrity(ctx, store)
-	}
-	if err := errors.Join(t.life.kill(ctx), context.Cause(ctx)); err != nil {
+	t.node.CheckIntegrity(ctx)
+	if err := errors.Join(t.node.Kill(ctx), context.Cause(ctx)); err != nil {
 		return Crash{}, err
 	}
 	crash := t.judge(unreadable)
 	if unreadable != "" {
-		crash.addOutage(t.life.reader.reading, c.plan.Settings.recoveryLimit())
+		crash.addOutage(t.life.reader.reading, t.node.Settings.RecoveryLimit())
 	}
 	if crash.Verdict == metrics.Pass {
 		return crash, nil
 	}
-	log, err := c.nodes.node(0).Log()
+	log, err := t.node.Node().Log()
 	if err != nil {
 		return crash, err
 	}
 	defer log.Close()
-	first, _ := io.ReadAll(io.LimitReader(log, min(logStart, t.healthyLog, maxExcerpt))) // the next read meets an error, too
+	first, _ := io.ReadAll(io.LimitReader(log, min(logStart, t.healthyLog, maxHealthyLog))) // the next read meets an error, too
 	crash.firstLog = string(first)
 	_, _ = io.CopyN(io.Discard, log, logStart-int64(len(first))) // a long log loses its middle
 	crash.Log, err = io.ReadAll(log)
@@ -229,9 +232,9 @@ func (t *CrashTest) restart(ctx context.Context, h history.History, at time.Dura
 
 // judge runs the checkers on the history of a crash point. It ignores most inconclusive findings, because an early crash point has no
 // acknowledged write that could serve as evidence. An invariant that a readable node leaves undecided still counts.
-func (t *CrashTest) judge(unreadable string) Crash {
-	h := &t.cycle.rec.history
-	_, findings := check.EvaluateWith(t.cycle.plan.Checkers, h)
+func (t *Test) judge(unreadable string) Crash {
+	h := t.node.History()
+	_, findings := check.EvaluateWith(t.node.Checkers, h)
 	findings = slices.DeleteFunc(findings, func(f metrics.Finding) bool {
 		isInvariant := slices.ContainsFunc(h.Invariants, func(v history.Invariant) bool { return v.Name == f.Checker })
 		isUndecided := isInvariant && f.Verdict == metrics.Inconclusive && unreadable == ""

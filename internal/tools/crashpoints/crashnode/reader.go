@@ -1,4 +1,4 @@
-package cycle
+package crashnode
 
 import (
 	"cmp"
@@ -8,12 +8,14 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/runner/cycle"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )
 
-// rewindableAuditor is an Auditor that can forget the operations after a crash point.
+// rewindableAuditor is a cycle.Auditor that can forget the operations after a crash point.
 type rewindableAuditor interface {
-	Auditor
+	cycle.Auditor
 	// Rewind makes the evaluations see the operations as they were at a time. A later call can name a later time.
 	Rewind(to time.Time)
 }
@@ -26,9 +28,9 @@ func (a crashAuditor) Invariants() []history.Invariant {
 	return slices.DeleteFunc(a.rewindableAuditor.Invariants(), func(v history.Invariant) bool { return v.Eventually && v.Each == "" })
 }
 
-// SuitsCrashPoints reports whether crash points can check a family of workloads. That needs a way to read back the acknowledged data after
+// Suits reports whether crash points can check a family of workloads. That needs a way to read back the acknowledged data after
 // a restart: rows, or an invariant with "each".
-func SuitsCrashPoints(server cluster.Server, family string) bool {
+func Suits(server cluster.Server, family string) bool {
 	auditor, canRewind := server.(rewindableAuditor)
 	if family != history.Applications || !canRewind {
 		return family == history.Rows
@@ -38,36 +40,33 @@ func SuitsCrashPoints(server cluster.Server, family string) bool {
 
 // crashReader reads the node of a crash test: its rows, or the operations of an application.
 type crashReader struct {
-	cycle   *cycle
+	node    *cycle.SingleNode
 	auditor rewindableAuditor    // nil for rows
 	reading history.LivenessWait // the attempts to read the node after its last restart
 }
 
 // prepare chooses how to read the node, or returns an error if there is no way. Call it before the first operation.
 func (r *crashReader) prepare(ctx context.Context) error {
-	c := r.cycle
-	auditor, canRewind := c.plan.Server.(rewindableAuditor)
-	if canRewind && c.plan.Workload.Family == history.Applications && SuitsCrashPoints(c.plan.Server, history.Applications) {
+	auditor, canRewind := r.node.Server.(rewindableAuditor)
+	if canRewind && r.node.Workload.Family == history.Applications && Suits(r.node.Server, history.Applications) {
 		r.auditor = crashAuditor{auditor}
-		c.audit.auditor = r.auditor
 		auditor.Forget()
 		r.probe(ctx) // the login of the invariants may create an account, which each point then needs
 		return nil
 	}
-	if c.load.workload.Read == nil || c.load.workload.Finish != nil {
-		return fmt.Errorf("the workload %s cannot be read again after each crash: use one on rows, or an invariant with each", c.plan.Workload.Name)
+	if r.node.Load().Read == nil || r.node.Load().Finish != nil {
+		return fmt.Errorf("the workload %s cannot be read again after each crash: use one on rows, or an invariant with each", r.node.Workload.Name)
 	}
 	return nil
 }
 
 // probe reads the node once, and records nothing. It returns why the node does not answer, or "".
 func (r *crashReader) probe(ctx context.Context) (problem string) {
-	c := r.cycle
 	if r.auditor == nil {
-		return firstError(c.observer.read(ctx, history.DuringLoad, []int{0}))
+		return firstError(r.node.Read(ctx, history.DuringLoad))
 	}
 	for _, v := range r.auditor.Invariants() {
-		problem = cmp.Or(problem, r.auditor.Evaluate(ctx, c.nodes.node(0).Config(), v.Name).Error)
+		problem = cmp.Or(problem, r.auditor.Evaluate(ctx, r.node.Node().Config(), v.Name).Error)
 	}
 	return problem
 }
@@ -81,40 +80,38 @@ func firstError(readings []history.Observation) (problem string) {
 
 // read reads the restarted node as soon as it answers. It returns why it does not, or "".
 func (r *crashReader) read(ctx context.Context, crashedAt time.Time) (problem string) {
-	rec := r.cycle.rec
-	r.reading = history.LivenessWait{Operation: "read_all", From: rec.elapsed()}
+	r.reading = history.LivenessWait{Operation: "read_all", From: r.node.Elapsed()}
 	if r.auditor == nil {
 		problem = r.readRows(ctx)
 	} else {
 		problem = r.readBack(ctx, crashedAt)
 	}
-	r.reading.Until = rec.elapsed()
+	r.reading.Until = r.node.Elapsed()
 	r.reading.Error = problem
 	return problem
 }
 
 func (r *crashReader) readRows(ctx context.Context) (problem string) {
-	c := r.cycle
-	limit := c.plan.Settings.RestartLimit()
+	limit := r.node.Settings.RestartLimit()
 	limited, cancel := context.WithTimeout(ctx, limit+limit/10) // an outage must outlast the allowance of the checkers
 	defer cancel()
 	var readings []history.Observation
-	poll(limited, func(int) bool {
-		r.reading.Attempts = append(r.reading.Attempts, c.rec.elapsed())
-		readings = c.observer.read(ctx, history.AtFinal, []int{0})
-		return firstError(readings) == "" || !c.nodes.isRunning(0)
+	wait.Poll(limited, func(int) bool {
+		r.reading.Attempts = append(r.reading.Attempts, r.node.Elapsed())
+		readings = r.node.Read(ctx, history.AtFinal)
+		return firstError(readings) == "" || !r.node.IsRunning()
 	})
-	c.rec.addObservations(readings...)
+	h := r.node.History()
+	h.Observations = append(h.Observations, readings...)
 	return firstError(readings)
 }
 
 func (r *crashReader) readBack(ctx context.Context, crashedAt time.Time) (problem string) {
-	c := r.cycle
-	h := &c.rec.history
+	h := r.node.History()
 	r.auditor.Rewind(crashedAt)
 	h.Invariants = r.auditor.Invariants()
-	h.Expectations.SettleLimit = c.plan.Settings.recoveryLimit() // the time of the invariants, in a history without MaxRecovery
-	_ = c.audit.finish(ctx, false)                               // the checkers judge an exit
+	h.Expectations.SettleLimit = r.node.Settings.RecoveryLimit() // the time of the invariants, in a history without MaxRecovery
+	_ = r.node.Audit(ctx, r.auditor)                             // the checkers judge an exit
 	for _, v := range h.Invariants {
 		if n := len(v.Evaluations); n > 0 && v.Evaluations[n-1].Error != "" {
 			r.reading.Operation = v.Name

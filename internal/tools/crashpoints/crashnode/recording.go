@@ -1,4 +1,4 @@
-package cycle
+package crashnode
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/runner/crashplan"
+	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/cycle/calls"
 	"chaosctl/internal/runner/profiler"
 	"chaosctl/internal/sys/diskcalls"
@@ -148,9 +149,8 @@ func (m *modelRecorder) load(r *Recording, at Moment, cut durable.Cut) (crashSta
 
 // chooseRecorder selects the drive if the test has one, and otherwise the disk model. The returned function changes the command of each
 // start, so that the hook sees the node's calls.
-func (t *CrashTest) chooseRecorder() (follow func(*exec.Cmd) error) {
-	nodes := t.cycle.nodes
-	dir := filepath.Join(t.cycle.plan.dir(), history.NodeName(0))
+func (t *Test) chooseRecorder() (follow func(*exec.Cmd) error) {
+	dir := filepath.Join(cycle.WorkDir(t.node.WorkDir, t.node.Number, t.node.Reuse), history.NodeName(0))
 	t.model = durable.New(dir)
 	t.leftovers = profiler.NewLeftovers(dir)
 	t.recorder = &modelRecorder{model: t.model, dir: dir, elapsed: t.Elapsed}
@@ -160,11 +160,11 @@ func (t *CrashTest) chooseRecorder() (follow func(*exec.Cmd) error) {
 		t.recorder = &driveRecorder{disk: t.disk, origin: t.origin, files: fileSampler{disk: t.disk, elapsed: t.Elapsed}}
 	}
 	t.life = &lifeDriver{
-		cycle: t.cycle, recorder: t.recorder, log: calls.NewLog(dir, t.Elapsed), reader: &crashReader{cycle: t.cycle},
+		node: t.node, recorder: t.recorder, log: calls.NewLog(dir, t.Elapsed), reader: &crashReader{node: t.node},
 		elapsed: t.Elapsed, maxGrace: t.options.MaxGrace, began: map[crashplan.Phase]time.Duration{},
 	}
 	return func(cmd *exec.Cmd) error {
-		t.hook = nodes.harness.Hooks.Node(0, dir, func(change func(*exec.Cmd) error) { wrap = change })
+		t.hook = t.node.Hooks().Node(0, dir, func(change func(*exec.Cmd) error) { wrap = change })
 		t.chooseCalls()
 		t.life.log.BeginRun()
 		err := wrap(cmd)
@@ -174,7 +174,7 @@ func (t *CrashTest) chooseRecorder() (follow func(*exec.Cmd) error) {
 }
 
 // chooseCalls sets the calls that the hook sees. A recording on the drive also works without the hook, so it must not require one.
-func (t *CrashTest) chooseCalls() {
+func (t *Test) chooseCalls() {
 	noDrive := func() diskcalls.Drive { return nil }
 	switch trial := t.options.Trial; {
 	case trial != nil:
@@ -198,19 +198,19 @@ func (t *CrashTest) chooseCalls() {
 	}
 }
 
-func (t *CrashTest) follow(e filecall.Effect, hasWaited bool) (wait <-chan struct{}) {
+func (t *Test) follow(e filecall.Effect, hasWaited bool) (wait <-chan struct{}) {
 	t.leftovers.Follow(e, hasWaited)
 	return t.model.Follow(e, hasWaited)
 }
 
 // HasLeftovers reports whether the recorded node has left unsynced data outside its folder.
-func (t *CrashTest) HasLeftovers() bool {
+func (t *Test) HasLeftovers() bool {
 	exist, _ := t.leftovers.Result()
 	return exist
 }
 
 // Limit says what the hook has changed for the recorded node, or returns "".
-func (t *CrashTest) Limit() string {
+func (t *Test) Limit() string {
 	if t.hook == nil || t.hook.RingRefusedAt().IsZero() {
 		return ""
 	}
@@ -218,7 +218,6 @@ func (t *CrashTest) Limit() string {
 }
 
 // HasExited reports whether the node has ended by itself.
-func (t *CrashTest) HasExited() bool {
-	nodes := t.cycle.nodes
-	return nodes.exists() && slices.ContainsFunc(nodes.node(0).Exits(), func(e cluster.Exit) bool { return !e.Killed })
+func (t *Test) HasExited() bool {
+	return t.node.Node() != nil && slices.ContainsFunc(t.node.Node().Exits(), func(e cluster.Exit) bool { return !e.Killed })
 }

@@ -1,4 +1,4 @@
-package cycle
+package crashnode
 
 import (
 	"cmp"
@@ -11,6 +11,7 @@ import (
 
 	"chaosctl/internal/input/faultexpr"
 	"chaosctl/internal/runner/crashplan"
+	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/cycle/calls"
 	"chaosctl/internal/runner/cycle/nodelog"
 	"chaosctl/internal/runner/schedule"
@@ -49,8 +50,9 @@ const reactionTime = 2 * time.Second
 // trialRun is a Trial on the node of a crash test.
 type trialRun struct {
 	Trial
-	test *CrashTest
+	test *Test
 	life *lifeDriver
+	node *cycle.SingleNode
 
 	hit      chan struct{} // closed once the fields below are set
 	hitAt    time.Duration
@@ -59,11 +61,11 @@ type trialRun struct {
 
 // Try runs a new node until it makes the call of a trial, injects the fault, and ends the node as the trial says. Then it calls
 // beforeRestart, restarts the node, and judges it.
-func (t *CrashTest) Try(ctx context.Context, trial Trial, beforeRestart func()) (Crash, error) {
+func (t *Test) Try(ctx context.Context, trial Trial, beforeRestart func()) (Crash, error) {
 	if t.hook == nil {
 		return Crash{}, ErrNotReached
 	}
-	r := &trialRun{Trial: trial, test: t, life: t.life, hit: make(chan struct{})}
+	r := &trialRun{Trial: trial, test: t, life: t.life, node: t.node, hit: make(chan struct{})}
 	rule := t.hook.Apply(r.rule())
 	hasExited, err := r.run(ctx)
 	beforeRestart()
@@ -95,7 +97,7 @@ func (r *trialRun) rule() diskcalls.Rule {
 	rule := diskcalls.Rule{Calls: []string{r.Name}, Files: filecall.Files{Pattern: filecall.AnyFile}, First: 1, IsShort: r.IsShort}
 	onHit := func() {
 		r.hitAt = r.life.elapsed()
-		r.logAtHit, _ = nodelog.Size(r.life.cycle.nodes.node(0)) // the kill reports a log that cannot be read
+		r.logAtHit, _ = nodelog.Size(r.node.Node()) // the kill reports a log that cannot be read
 		close(r.hit)
 	}
 	rule.When = r.life.log.Aim(r.Occurrence, r.IsShort, onHit)
@@ -112,16 +114,15 @@ func (r *trialRun) rule() diskcalls.Rule {
 
 // run reaches the call, ends the trial, and kills the node. It reports whether the error has made the node exit at once.
 func (r *trialRun) run(ctx context.Context) (hasExited bool, err error) {
-	c := r.life.cycle
-	ctx, release := c.rec.interruptible(ctx)
+	ctx, release := r.node.Interruptible(ctx)
 	defer release()
 	limited, stop := r.limit(ctx)
 	if r.reach(limited) {
-		hasExited = !c.nodes.isRunning(0)
+		hasExited = !r.node.IsRunning()
 		err = r.end(limited)
 	}
 	stop()
-	return hasExited, errors.Join(err, r.life.kill(ctx), context.Cause(ctx))
+	return hasExited, errors.Join(err, r.node.Kill(ctx), context.Cause(ctx))
 }
 
 // limit returns a context that ends soon after the hit.
@@ -159,7 +160,7 @@ func (r *trialRun) reach(ctx context.Context) bool {
 		l.enter(r.Phase)
 		patient, cancel := context.WithTimeout(ctx, r.Patience)
 		defer cancel()
-		l.send(ctx, r.Within, l.cycle.plan.Settings.clients(), func(int) bool { return !wait.IsClosed(r.hit) })
+		l.send(ctx, r.Within, l.node.Settings.Clients(), func(int) bool { return !wait.IsClosed(r.hit) })
 		wait.For(patient, r.hit) // a timer may cause the call
 	}
 	return wait.IsClosed(r.hit)
@@ -168,7 +169,7 @@ func (r *trialRun) reach(ctx context.Context) bool {
 func (r *trialRun) end(ctx context.Context) (err error) {
 	switch r.Ending {
 	case crashplan.GoesOn:
-		r.life.send(ctx, r.After, batchPerClient*r.life.cycle.plan.Settings.clients(), always)
+		r.life.send(ctx, r.After, batchPerClient*r.node.Settings.Clients(), always)
 	case crashplan.Stops:
 		_, err = r.life.stop(ctx)
 	default:
@@ -179,7 +180,7 @@ func (r *trialRun) end(ctx context.Context) (err error) {
 // history cuts the power if the trial asks for that, and returns the history with all faults.
 func (r *trialRun) history(hits diskcalls.Hits) (history.History, error) {
 	t := r.test
-	t.History = t.cycle.rec.history
+	t.History = *t.node.History()
 	if r.IsKill() && r.Phase == crashplan.Stop { // the kill has interrupted the stop
 		t.History.FaultWindows = nil
 	}
@@ -212,7 +213,7 @@ func (r *trialRun) errorWindow(hits diskcalls.Hits, now time.Duration) history.F
 		Nodes: []int{0}, DiskFailed: true, Effective: true, Facts: map[string]int64{history.OperationsAffected: int64(hits.Affected)},
 	}
 	for _, call := range hits.Calls {
-		call.At = call.Time.Sub(r.test.began)
+		call.At = call.Time.Sub(r.node.Began)
 		w.Calls = append(w.Calls, call.HinderedCall)
 	}
 	w.InjectStarted = min(r.hitAt, w.Calls[0].At)
