@@ -63,7 +63,7 @@ func TestExamplesUseTheDocumentedNames(t *testing.T) {
 	}
 	name := regexp.MustCompile(`\b(chaos|chaostest|upclient|cluster|lab|sandbox|system|httpclient|fault|load|event|natsengine|` +
 		`metrics|check|history|stats|reports)\.[A-Z][a-z]\w*`)
-	isUsed := map[string]bool{"chaos.Error": true} // a class of the Python fixture
+	isUsed := map[string]bool{"chaos.Error": true, "history.Op": true} // a class of the Python fixture, and a tag of Jepsen
 	for _, used := range name.FindAllString(sources.String(), -1) {
 		isUsed[used] = true
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -21,6 +22,8 @@ import (
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/injection"
+	"chaosctl/internal/sys/child"
+	"chaosctl/internal/sys/simdisk"
 	"chaosctl/internal/tools/up/api"
 	"chaosctl/internal/tools/up/live"
 	"chaosctl/test/fakelab"
@@ -31,7 +34,13 @@ const (
 	caller = size
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+// TestMain also serves the simulated drives, because a session prepares its cluster for power cuts.
+func TestMain(m *testing.M) {
+	if status, isChild := child.Dispatch([]cluster.Program{simdisk.Program()}, os.Args, os.Stdin, os.Stdout, os.Stderr); isChild {
+		os.Exit(status)
+	}
+	goleak.VerifyTestMain(m)
+}
 
 // world is the API of a fake cluster.
 type world struct {
