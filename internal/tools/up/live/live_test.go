@@ -6,7 +6,6 @@ import (
 	"errors"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -22,8 +21,6 @@ import (
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/injection"
-	"chaosctl/internal/sys/child"
-	"chaosctl/internal/sys/simdisk"
 	"chaosctl/internal/tools/up/api"
 	"chaosctl/internal/tools/up/live"
 	"chaosctl/test/fakelab"
@@ -34,13 +31,7 @@ const (
 	caller = size
 )
 
-// TestMain also serves the simulated drives, because a session prepares its cluster for power cuts.
-func TestMain(m *testing.M) {
-	if status, isChild := child.Dispatch([]cluster.Program{simdisk.Program()}, os.Args, os.Stdin, os.Stdout, os.Stderr); isChild {
-		os.Exit(status)
-	}
-	goleak.VerifyTestMain(m)
-}
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // world is the API of a fake cluster.
 type world struct {
@@ -53,9 +44,12 @@ func inWorld(t *testing.T, test func(w world)) {
 	synctest.Test(t, func(t *testing.T) {
 		l := fakelab.New()
 		store := &fakelab.Store{Lab: l}
+		// A session prepares every fault that the lab allows. Disks need real processes, which stop the fake clock.
+		kind := l.Kind()
+		kind.Capabilities = slices.DeleteFunc(kind.Capabilities, func(c lab.Capability) bool { return c == lab.LocalFiles })
 		session := live.NewSession(live.Config{
 			Blueprint: injection.Blueprint{Lab: l, Server: store}, Dir: t.TempDir(), Settings: cycle.Settings{Nodes: size, Quorum: 2},
-			Catalog: live.NewCatalog(runner.Registry{Faults: append(faults.Builtin(), patch())}, store.Kind(), l.Kind(), size),
+			Catalog: live.NewCatalog(runner.Registry{Faults: append(faults.Builtin(), patch())}, store.Kind(), kind, size),
 		})
 		if _, err := session.Reset(t.Context()); err != nil {
 			t.Fatal(err)
