@@ -3,6 +3,7 @@ package injection_test
 import (
 	"context"
 	"math/rand/v2"
+	"os"
 	"syscall"
 	"testing"
 	"time"
@@ -13,11 +14,19 @@ import (
 	"chaosctl/faults"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/runner/injection"
+	"chaosctl/internal/sys/child"
+	"chaosctl/internal/sys/simdisk"
 	"chaosctl/metrics/history"
 	"chaosctl/test/fakelab"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+// TestMain also serves the simulated drives of the faults on disks.
+func TestMain(m *testing.M) {
+	if status, isChild := child.Dispatch([]cluster.Program{simdisk.Program()}, os.Args, os.Stdin, os.Stdout, os.Stderr); isChild {
+		os.Exit(status)
+	}
+	goleak.VerifyTestMain(m)
+}
 
 // world is a lab with one cluster of three nodes, in memory except for their directories.
 type world struct {
