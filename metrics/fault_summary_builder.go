@@ -138,7 +138,7 @@ func (s *FaultSummary) addFinding(cycle int, f Finding) {
 		s.Checks = append(s.Checks, CheckSummary{Checker: f.Checker, Verdict: Pass, GatingVerdict: Pass, ExampleKeys: []string{}, ExampleCycles: []int{}})
 	}
 	c := &s.Checks[i]
-	c.Guarantee = cmp.Or(c.Guarantee, f.Guarantee, releasedGuarantee(f.Checker))
+	c.Guarantee = cmp.Or(c.Guarantee, f.Guarantee)
 	if f.Gating && f.Verdict == Fail { // a failure may name another guarantee than its checker
 		c.Guarantee = cmp.Or(f.Guarantee, c.Guarantee)
 	}

@@ -1,7 +1,6 @@
 package metrics
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 )
@@ -11,33 +10,13 @@ const (
 	synced  = "synced"
 )
 
-// releasedGuarantee returns the guarantee of a finding in a record from before Finding.Guarantee. New checkers do not belong here.
-func releasedGuarantee(checker string) string {
-	switch checker {
-	case AckedLostCheck, "under_replicated", "crash_durability", "lost_update", "monotonic_reads", "stale_read",
-		"false_ack", "false_ack_degraded":
-		return durable
-	case ConvergenceCheck, "divergence", "resurrected", "late_replication":
-		return "converges"
-	case CatchesUpCheck:
-		return "catches-up"
-	case "growth":
-		return "bounded"
-	case "read_your_writes":
-		return "read-your-writes"
-	case "linearizable":
-		return "linearizable"
-	}
-	return ""
-}
-
 // BrokenGuarantees returns the guarantees that a cycle has broken, in the order of its findings.
 func (r Record) BrokenGuarantees() (broken []string) {
 	if r.Verdict != Fail {
 		return nil
 	}
 	for _, f := range decidingFindings(r) {
-		broken = withNew(broken, cmp.Or(f.Guarantee, releasedGuarantee(f.Checker)))
+		broken = withNew(broken, f.Guarantee)
 	}
 	isLossAtPowerCut := slices.ContainsFunc(r.Failures(), func(s Symptom) bool { return s.Cause.Disk == PowerCutDisk })
 	if _, isPromised := r.Guarantees[synced]; isPromised && isLossAtPowerCut {

@@ -125,6 +125,7 @@ func findings() []metrics.Finding {
 	return []metrics.Finding{
 		{Checker: "harness", Verdict: metrics.Pass, Gating: true},
 		{Checker: "convergence", Verdict: metrics.Fail, Gating: true, Reason: "a node held 0.8000 of 5",
+			Signature: "divergence", Title: "The nodes do not converge",
 			Keys: []string{"c7-w3"}, Numbers: map[string]float64{"bound": 0.8, "keys": 1}},
 	}
 }

@@ -1,10 +1,6 @@
 package metrics
 
-import (
-	"slices"
-
-	"chaosctl/internal/input/oldformat"
-)
+import "slices"
 
 // NoteKind says where a report puts a note. Most notes have none.
 type NoteKind string
@@ -29,9 +25,6 @@ func (s *Summary) AddNote(kind NoteKind, text string) {
 
 // KindOfNote returns the kind of one of Notes, or "".
 func (s Summary) KindOfNote(text string) NoteKind {
-	if s.NotesByKind == nil {
-		return NoteKind(oldformat.NoteKind(text))
-	}
 	for kind, notes := range s.NotesByKind {
 		if slices.Contains(notes, text) {
 			return kind

@@ -3,7 +3,6 @@ package metrics
 import (
 	"bufio"
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -12,7 +11,7 @@ import (
 	"strings"
 
 	"chaosctl/internal/input/bounded"
-	"chaosctl/internal/input/oldformat"
+	"chaosctl/internal/input/storedfile"
 )
 
 // TruncatedError reports that the last line of a file of records is incomplete.
@@ -34,7 +33,7 @@ func (l *LineError) Error() string { return fmt.Sprintf("line %d is not a record
 
 func (l *LineError) Unwrap() error { return l.Err }
 
-// ReadRecords reads JSON lines. It also reads the records of earlier releases, and of a harness whose row counts are strings. It
+// ReadRecords reads JSON lines. It also reads older formats, and the records of a harness whose row counts are strings. It
 // ignores unknown keys and empty lines. With a *TruncatedError or a *LineError it returns the records of the lines
 // before.
 func ReadRecords(in io.Reader) ([]Record, error) {
@@ -75,18 +74,18 @@ func decodeRecord(line []byte) (Record, error) {
 		CountNode1 rowCount `json:"count_node1"`
 		CountNode2 rowCount `json:"count_node2"`
 	}
-	if err := json.Unmarshal(oldformat.Record(line), &r); err != nil {
-		var format struct {
-			Schema string `json:"schema"`
-		}
-		_ = json.Unmarshal(line, &format) // fields may have other types in another format
-		return Record{}, cmp.Or(CheckSchema(format.Schema), err)
+	migrated, err := storedfile.Record(line)
+	if err != nil {
+		return Record{}, err
+	}
+	if err := json.Unmarshal(migrated, &r); err != nil {
+		return Record{}, err
 	}
 	if err := CheckKeys(line); err != nil {
 		return Record{}, err
 	}
 	r.Record.CountNode0, r.Record.CountNode1, r.Record.CountNode2 = r.CountNode0.n, r.CountNode1.n, r.CountNode2.n
-	return r.Record, CheckSchema(r.Schema)
+	return r.Record, nil
 }
 
 // rowCount is a number of rows, or nil if it is unknown.

@@ -2,7 +2,6 @@ package metrics
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -44,34 +43,9 @@ func (s Summary) ReasonsInParts() []Reason {
 		all[i] = Reason{Text: text}
 		if j := slices.IndexFunc(s.Subjects, func(r Reason) bool { return r.String() == text }); j >= 0 {
 			all[i] = s.Subjects[j]
-		} else if len(s.Subjects) == 0 {
-			all[i] = releasedReason(s, text)
 		}
 	}
 	return all
-}
-
-var releasedCount = regexp.MustCompile(`^\d+ of \d+ cycles (failed|ended in an error|were inconclusive) \(cycles? [^)]+\): `)
-
-// releasedReason reads a reason of a summary from before Subjects.
-func releasedReason(s Summary, text string) Reason {
-	for _, g := range s.Gates {
-		if rest, isOfGate := strings.CutPrefix(text, "gate "+g.Gate+": "); isOfGate {
-			return Reason{Gate: g.Gate, Text: rest}
-		}
-	}
-	for _, f := range s.Faults {
-		rest, isOfFault := strings.CutPrefix(text, f.Fault+": ")
-		if !isOfFault {
-			continue
-		}
-		r := Reason{Fault: f.Fault, Text: rest}
-		if m := releasedCount.FindStringSubmatch(rest); m != nil {
-			r.Cycles = map[string]Verdict{"failed": Fail, "ended in an error": Error, "were inconclusive": Inconclusive}[m[1]].String()
-		}
-		return r
-	}
-	return Reason{Text: text}
 }
 
 // problems collects the cycles that did not pass, by verdict.

@@ -1,31 +1,22 @@
 package metrics
 
 import (
-	"errors"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"chaosctl/internal/input/storedfile"
 	"chaosctl/internal/metrics/profile"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/model"
 )
 
-// Schema is the version of the JSON files of a campaign. It changes when old readers cannot read the new format.
-const Schema = "chaosctl/1"
+// Schema names the kind of the JSON files of a campaign.
+const Schema = storedfile.Schema
 
-// ErrSchema means that a record or a summary has a format that this program cannot read.
-var ErrSchema = errors.New("unknown schema")
-
-// CheckSchema returns ErrSchema unless this program can read a schema. Files of an earlier harness have none.
-func CheckSchema(schema string) error {
-	if schema != "" && schema != Schema {
-		return fmt.Errorf("%w %q: this program reads %q", ErrSchema, schema, Schema)
-	}
-	return nil
-}
+// ErrSchema means that a record or a summary has an unknown schema or a newer format.
+var ErrSchema = storedfile.ErrUnsupported
 
 // Record is one line of chaos-report.jsonl: the result of one cycle. docs/reference/records.md describes the fields. The
 // first ten keys and their order are fixed, because programs for an earlier harness read them.
@@ -42,6 +33,7 @@ type Record struct {
 	ConvergenceBound *float64 `json:"convergence_bound"` // null if nothing was acknowledged or a live node could not be read
 
 	Schema       string                `json:"schema"`
+	Format       int                   `json:"format,omitempty"` // of the build that judged the cycle
 	Campaign     string                `json:"campaign"`
 	Namespace    string                `json:"namespace"`
 	Seed         string                `json:"seed"`
@@ -178,7 +170,7 @@ func NewRecordWithoutHistograms(info history.CycleInfo, h *history.History, verd
 	r := Record{
 		Cycle: info.Cycle, Fault: info.Fault,
 
-		Schema: Schema, Campaign: info.Campaign, Namespace: h.Namespace, Seed: info.Seed,
+		Schema: Schema, Format: storedfile.Format, Campaign: info.Campaign, Namespace: h.Namespace, Seed: info.Seed,
 		StartedAt: info.StartedAt.UTC(), DurationMS: Milliseconds(info.Duration),
 		Attempts: info.Attempts, PrecededBy: h.PrecededBy, Roles: h.Roles, FaultSpec: info.FaultSpec,
 		Codes:        map[string]int{},

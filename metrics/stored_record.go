@@ -70,7 +70,6 @@ func missingEvidence(r Record) []string {
 		problems.addIf(hasRows && r.ConvergenceBound == nil, "the convergence bound is unknown")
 	}
 	problems.addIf(r.Acked <= 0 && r.Family != history.Drivers, "no write was acknowledged")
-	problems.addIf(r.Acked != r.OK, "acked is %d and ok is %d", r.Acked, r.OK)
 	problems.addIf(r.Writes != r.OK+r.QuorumNotMet+r.Fail, "writes is %d, which is not the sum of ok (%d), quorum_not_met (%d) and fail (%d)",
 		r.Writes, r.OK, r.QuorumNotMet, r.Fail)
 	for _, flag := range []string{
@@ -86,6 +85,7 @@ func missingEvidence(r Record) []string {
 // contradictingCounts returns the row counts that contradict a pass.
 func contradictingCounts(r Record) []string {
 	var problems problemList
+	problems.addIf(r.Acked != r.OK, "acked is %d and ok is %d", r.Acked, r.OK)
 	for i, count := range []*int{r.CountNode0, r.CountNode1, r.CountNode2} {
 		if count == nil {
 			continue

@@ -19,6 +19,7 @@ type Summary struct {
 	Service    Service        `json:"service,omitzero"`
 	Lab        string         `json:"lab,omitempty"` // where the nodes ran, such as sandbox or plain
 	Schema     string         `json:"schema"`
+	Format     int            `json:"format,omitempty"`
 	WrittenBy  string         `json:"written_by,omitempty"` // the build that ran the campaign
 	StartedAt  time.Time      `json:"started_at"`
 	DurationS  float64        `json:"duration_s"`

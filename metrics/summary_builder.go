@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/internal/input/storedfile"
 	"chaosctl/metrics/history"
 )
 
@@ -97,7 +98,7 @@ func (b *SummaryBuilder) Add(r Record) {
 	b.search.add(r)
 	b.failures.add(r)
 	b.repeats.add(r)
-	// No entry accepts the failure of a command in a record of 0.7.0, which has no symptoms.
+	// An entry can accept the failure of a command only by its symptom.
 	if r.Family != history.Commands || r.Verdict != Fail || len(r.Symptoms) > 0 {
 		b.known.add(r)
 	}
@@ -114,6 +115,7 @@ func (b *SummaryBuilder) Summary(facts CampaignInfo) Summary {
 		AIMemoryGitRef: facts.Ref,
 		CompletedAt:    facts.EndedAt.UTC(),
 		Schema:         Schema,
+		Format:         storedfile.Format,
 		StartedAt:      facts.StartedAt.UTC(),
 		DurationS:      Milliseconds(facts.duration()) / 1000,
 		Stopped:        facts.Stopped,

@@ -24,7 +24,7 @@ func record(cycle int, change ...func(*metrics.Record)) metrics.Record {
 		Verdict: metrics.Pass, Acked: 90, LostAcked: []string{}, ReconnectMS: new(float64(cycle)),
 		ConvergeMS:    map[string]*float64{"node0": new(float64(10 * cycle)), "node1": new(1.0)},
 		FaultCoverage: &metrics.FaultCoverage{Contained: 8 + cycle, MidWrite: 1},
-		Findings:      []metrics.Finding{{Checker: "acked_lost", Verdict: metrics.Pass, Gating: true}},
+		Findings:      []metrics.Finding{{Checker: "acked_lost", Guarantee: "durable", Verdict: metrics.Pass, Gating: true}},
 	}
 	for _, c := range change {
 		c(&r)

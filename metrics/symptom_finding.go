@@ -1,8 +1,11 @@
 package metrics
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 
+	"chaosctl/internal/input/message"
 	"chaosctl/metrics/history"
 )
 
@@ -15,13 +18,23 @@ const (
 	slowAgreement = "slow agreement"
 )
 
-// symptomKindOf returns the signature and the title that a checker has given its finding. If the finding has none, as in records of
-// earlier releases, it derives them from the name of the checker.
-func symptomKindOf(f Finding) symptomKind {
-	if f.Signature == "" {
-		return releasedKindOf(f)
+// symptomOfFinding names a failure by its finding alone. Only a history has the messages of crashes and outages.
+func symptomOfFinding(f Finding) Symptom {
+	switch f.Checker {
+	case assertionsCheck:
+		return assertionSymptom("")
+	case crashLogCheck, crashRecoveryCheck, unexpectedExitCheck:
+		return (&crash{checkers: []string{f.Checker}}).symptom()
+	case RecoveryTimeCheck:
+		if strings.HasPrefix(f.Reason, "the agreement of ") {
+			return symptomKind{slowAgreement, "The nodes take too long to agree"}.symptom(f.Checker, "")
+		}
+		return symptomKind{"outage", "The service does not recover in time"}.symptom(f.Checker, "")
 	}
-	return symptomKind{string(f.Signature), f.Title}
+	name := message.OneLine(f.Checker)
+	s := symptomKind{cmp.Or(string(f.Signature), "check: "+name), cmp.Or(f.Title, "The check "+name+" fails")}.symptom(f.Checker, "")
+	s.SeenMS = f.SeenMS
+	return s
 }
 
 func (f Finding) isOfDriver() bool {
@@ -40,16 +53,16 @@ func (all *symptoms) addFindings(deciding []Finding, faults []history.FaultWindo
 		if all.find(func(s Symptom) bool { return s.covers(f.Checker) }) != nil {
 			continue
 		}
-		s := symptomOfFinding(f, deciding)
+		s := symptomOfFinding(f)
 		switch differences := findingOf(deciding, "divergence"); {
 		case s.Signature != staleRead && s.Signature != resurrection:
 		case sharesKeys(f, differences) || len(differences.Keys) == MaxKeys:
 			// The nodes differ in the same key, or their list is too long to tell. The workload only decides how that shows.
 			s.Signature = divergence
-			s.Title = symptomKindOf(differences).title
+			s.Title = differences.Title
 		case followsRestart(f, faults) && hasFailed(deciding, "version_divergence"): // the restarted node counts versions differently
 			s.Signature = divergence
-			s.Title = symptomKindOf(findingOf(deciding, "version_divergence")).title
+			s.Title = findingOf(deciding, "version_divergence").Title
 		case s.Signature == staleRead && followsRestart(f, faults): // a later write may have replaced the lost one
 			s.Signature = dataLoss
 		}

@@ -15,7 +15,7 @@ func WriteCampaign(dir string, campaign any) error {
 	return writeWithFormat(filepath.Join(dir, CampaignFile), campaign)
 }
 
-// ReadCampaign reads the settings that WriteCampaign of this or an earlier release wrote. It ignores those that the value has no field
+// ReadCampaign reads the settings that WriteCampaign wrote. It ignores those that the value has no field
 // for. A caller that runs the campaign must refuse them instead: it reads a json.RawMessage and decodes that strictly.
 func ReadCampaign(dir string, into any) error {
 	var settings map[string]json.RawMessage
@@ -23,6 +23,7 @@ func ReadCampaign(dir string, into any) error {
 		return err
 	}
 	delete(settings, schemaKey)
+	delete(settings, formatKey)
 	delete(settings, writtenByKey)
 	text, err := encodeJSON(settings, "")
 	if err == nil {

@@ -34,6 +34,7 @@ func exportedSummaries() map[string]metrics.Summary {
 	missing := summary(unchanged)
 	missing.Verdict, missing.Faults[1].Verdict = metrics.Inconclusive, metrics.Inconclusive
 	missing.Reasons = []string{"partition: 3 of 4 cycles have a record"}
+	missing.Subjects = []metrics.Reason{{Fault: "partition", Text: "3 of 4 cycles have a record"}}
 	stopped := summary(unchanged)
 	stopped.Verdict, stopped.Reasons = metrics.Inconclusive, []string{"the campaign ended early: no space"}
 	return map[string]metrics.Summary{

@@ -5,17 +5,18 @@ import (
 	"encoding/json"
 	"fmt"
 
+	"chaosctl/internal/input/storedfile"
 	"chaosctl/internal/sys/buildinfo"
-	"chaosctl/metrics"
 )
 
 // Keys that every stored file has.
 const (
 	schemaKey    = "schema"
+	formatKey    = "format"
 	writtenByKey = "written_by"
 )
 
-// writeWithFormat writes an object that has no fields for its format and its writer, and adds both.
+// writeWithFormat writes an object that has no fields for its schema, its format and its writer, and adds them.
 func writeWithFormat(path string, object any) error {
 	text, err := withFormat(object)
 	if err != nil {
@@ -35,28 +36,17 @@ func withFormat(object any) (json.RawMessage, error) {
 		return nil, err
 	}
 	text = bytes.TrimSuffix(text, []byte("}\n"))
-	for _, field := range [][2]string{{schemaKey, metrics.Schema}, {writtenByKey, buildinfo.Writer()}} {
-		if _, found := keys[field[0]]; found {
+	for _, field := range []struct {
+		key   string
+		value any
+	}{{schemaKey, storedfile.Schema}, {formatKey, storedfile.Format}, {writtenByKey, buildinfo.Writer()}} {
+		if _, found := keys[field.key]; found {
 			continue
 		}
 		if len(text) > len("{") {
 			text = append(text, ',')
 		}
-		text = fmt.Appendf(text, "%q:%q", field[0], field[1])
+		text = fmt.Appendf(text, "%q:%#v", field.key, field.value)
 	}
 	return append(text, '}'), nil
-}
-
-// checkFormat returns an error that wraps metrics.ErrSchema if a JSON text has a format that this program cannot read.
-func checkFormat(text []byte) error {
-	var format struct {
-		Schema    storedText `json:"schema"`
-		WrittenBy storedText `json:"written_by"`
-	}
-	_ = json.Unmarshal(text, &format) // other values than objects have no format
-	err := metrics.CheckSchema(string(format.Schema))
-	if err != nil && format.WrittenBy != "" {
-		return fmt.Errorf("%w; the file was written by %q", err, format.WrittenBy)
-	}
-	return err
 }

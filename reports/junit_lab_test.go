@@ -24,7 +24,9 @@ func TestJUnitSkipsWhatTheLabCannotTest(t *testing.T) {
 	t.Parallel()
 	const note = "not tested in the plain lab: power cuts"
 	var file strings.Builder
-	err := reports.WriteJUnit(&file, metrics.Summary{Verdict: metrics.Pass, Notes: []string{note}})
+	s := metrics.Summary{Verdict: metrics.Pass}
+	s.AddNote(metrics.LabNote, note)
+	err := reports.WriteJUnit(&file, s)
 	if err != nil || !strings.Contains(file.String(), `<skipped message="`+note+`"`) {
 		t.Errorf("%v:\n%s", err, &file)
 	}

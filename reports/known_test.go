@@ -14,7 +14,10 @@ func TestKnownFailureOfASearchFailsNoReport(t *testing.T) {
 	lost := record("kill", 2)
 	lost.Generated = true
 	lost.Verdict = metrics.Fail
-	lost.Findings = []metrics.Finding{{Checker: "acked_lost", Guarantee: "durable", Verdict: metrics.Fail, Gating: true}}
+	lost.Findings = []metrics.Finding{{
+		Checker: "acked_lost", Guarantee: "durable", Verdict: metrics.Fail, Gating: true,
+		Signature: "data loss", Title: "Acknowledged writes are lost",
+	}}
 	lost.Known = metrics.MatchKnown(entries, lost)
 	s := metrics.Summarize(metrics.CampaignInfo{Known: entries}, []metrics.Record{record("pause", 1), lost})
 

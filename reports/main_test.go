@@ -49,7 +49,7 @@ func record(fault string, cycle int) metrics.Record {
 		Schema: metrics.Schema, Verdict: metrics.Pass, Acked: 97, LostAcked: []string{},
 		ConvergeMS:    map[string]*float64{"node0": new(3.5), "node1": new(float64(cycle * 40))},
 		FaultCoverage: &metrics.FaultCoverage{Contained: 8 + cycle, MidWrite: 1},
-		Findings:      []metrics.Finding{{Checker: "acked_lost", Verdict: metrics.Pass, Gating: true}},
+		Findings:      []metrics.Finding{{Checker: "acked_lost", Guarantee: "durable", Verdict: metrics.Pass, Gating: true}},
 	}
 }
 
@@ -95,13 +95,14 @@ func failing(fault string, r *metrics.Record) {
 		r.Findings = []metrics.Finding{
 			{
 				Checker: "acked_lost", Verdict: metrics.Fail, Gating: true, Reason: "23 of 97 acknowledged writes are on no node",
+				Guarantee: "durable", Signature: "data loss", Title: "Acknowledged writes are lost",
 				Keys: keys, Numbers: map[string]float64{"keys": 23},
 			},
 			{
 				Checker: "catches_up", Verdict: metrics.Fail, Reason: "1 write is not on all nodes\x1b[2J", Keys: []string{"c3-w0"},
-				Numbers: map[string]float64{"keys": 1},
+				Guarantee: "catches-up", Numbers: map[string]float64{"keys": 1},
 			},
-			{Checker: "crash_durability", Verdict: metrics.Inconclusive, Reason: "no node was killed"},
+			{Checker: "crash_durability", Guarantee: "durable", Verdict: metrics.Inconclusive, Reason: "no node was killed"},
 		}
 	}
 }

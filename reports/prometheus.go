@@ -58,10 +58,6 @@ func WriteLastMetrics(w io.Writer, dirs []string) error {
 	if last.Schema == "" {
 		return nil
 	}
-	if config, ok := last.Config.(map[string]any); ok && last.Service.Name == "" { // earlier releases name it only in the settings
-		name, _ := config["system"].(string)
-		last.Service.Name = cmp.Or(name, unnamedSystem)
-	}
 	return writeMetrics(w, last, lastPass)
 }
 

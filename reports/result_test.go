@@ -41,6 +41,10 @@ func TestResultHasEachFailureOnceWithItsSimplestSchedule(t *testing.T) {
 			{Checker: "acked_lost", Guarantee: "durable", Verdict: metrics.Fail, Gating: true, Rank: 1, Reason: "gone"},
 			{Checker: "lost_update", Guarantee: "durable", Verdict: metrics.Fail, Gating: true, Rank: 2, Reason: "older"},
 		}
+		for i := range r.Findings {
+			r.Findings[i].Signature = "data loss"
+			r.Findings[i].Title = "Acknowledged writes are lost"
+		}
 		records = append(records, r)
 	}
 	const want = `
@@ -101,7 +105,8 @@ func TestReportsOpenWithTheSameProblems(t *testing.T) {
 		f.Entries = []metrics.KnownFailure{{Signature: f.Signature}}
 		s.Failures = append(s.Failures, f)
 	}
-	s.Notes = []string{strings.Repeat("a long note ", 50), "a missing statement would explain acked_lost: stale_reads"}
+	s.Notes = []string{strings.Repeat("a long note ", 50)}
+	s.AddNote(metrics.AdviceNote, "a missing statement would explain acked_lost: stale_reads")
 	var markdown strings.Builder
 	if err := reports.WriteMarkdown(&markdown, s, reports.Style{}, reports.MaxMarkdown); err != nil {
 		t.Fatal(err)

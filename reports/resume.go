@@ -12,14 +12,14 @@ import (
 	"path/filepath"
 
 	"chaosctl/internal/input/bounded"
-	"chaosctl/internal/input/oldformat"
+	"chaosctl/internal/input/storedfile"
 	"chaosctl/metrics"
 )
 
 // InterruptedFile is the name of the file with the records of interrupted cycles that ran again.
 const InterruptedFile = "chaos-report.interrupted.jsonl"
 
-// formerSummaryFile has the summary of an earlier release after its campaign was resumed.
+// formerSummaryFile has a summary of an older format after its campaign was resumed.
 const formerSummaryFile = "campaign-summary.before-upgrade.json"
 
 // PrepareResume removes what a resumed campaign replaces: the summary, an incomplete last line of the records, and
@@ -27,7 +27,7 @@ const formerSummaryFile = "campaign-summary.before-upgrade.json"
 // It changes nothing if a file has a newer format, and it keeps a summary in an older format under another name.
 func PrepareResume(dir string) error {
 	summary, _ := ReadText(dir, SummaryFile) // a damaged one is replaced
-	if err := checkFormat(summary); err != nil {
+	if _, err := storedfile.Document(summary); err != nil {
 		return fmt.Errorf("read %s: %w", filepath.Join(dir, SummaryFile), err)
 	}
 	if err := removeUnfinished(dir); err != nil {
@@ -36,7 +36,7 @@ func PrepareResume(dir string) error {
 	if err := setAsideUnfinishedHistories(dir); err != nil {
 		return err
 	}
-	if oldformat.IsOld(summary) {
+	if storedfile.IsOld(summary) {
 		return os.Rename(filepath.Join(dir, SummaryFile), filepath.Join(dir, formerSummaryFile))
 	}
 	if err := os.Remove(filepath.Join(dir, SummaryFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -46,7 +46,7 @@ func PrepareResume(dir string) error {
 }
 
 // setAsideUnfinishedHistories renames the histories of cycles that will run again. The new history need not replace the old one: a
-// search gives the cycle another schedule, and an earlier release may have named the file differently.
+// search gives the cycle another schedule, and the label of a fault may have changed.
 func setAsideUnfinishedHistories(dir string) error {
 	type cycleID struct {
 		spec  string

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
-	"chaosctl/internal/input/oldformat"
+	"chaosctl/internal/input/storedfile"
 	"chaosctl/internal/input/textfile"
 	"chaosctl/metrics"
 )
@@ -122,10 +122,10 @@ func readJSON(dir, name string, into any) error {
 		err = CheckJSON(text)
 	}
 	if err == nil {
-		err = checkFormat(text)
+		text, err = storedfile.Document(text)
 	}
 	if err == nil {
-		err = json.Unmarshal(oldformat.Document(text), into)
+		err = json.Unmarshal(text, into)
 	}
 	if err != nil {
 		return fmt.Errorf("read %s: %w", filepath.Join(dir, name), err)

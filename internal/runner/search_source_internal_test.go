@@ -16,7 +16,7 @@ import (
 func searchPlan(t *testing.T, cycles int) *Plan {
 	t.Helper()
 	p := &Plan{Registry: Registry{Faults: faults.Builtin()}}
-	p.Course = Course{Search: &search.Settings{TestsPromises: true}, Faults: []string{"kill", "pause"}, First: 1, Cycles: cycles, For: time.Hour}
+	p.Course = Course{Search: &search.Settings{}, Faults: []string{"kill", "pause"}, First: 1, Cycles: cycles, For: time.Hour}
 	p.Nodes = 3
 	p.Quorum = 2
 	for _, text := range p.Faults {

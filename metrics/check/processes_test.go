@@ -1,6 +1,7 @@
 package check_test
 
 import (
+	"strings"
 	"testing"
 
 	"chaosctl/metrics/history"
@@ -34,7 +35,7 @@ func TestDiskErrorsAllowAnExitUntilTheRestart(t *testing.T) {
 		h.FaultWindows = []history.FaultWindow{{Nodes: []int{1}, DiskFailed: true, InjectStarted: 10}}
 		h.Restarts = []history.Restart{{Node: 1, Started: 30}}
 		h.Exits = []history.Exit{exit}
-		h.CrashLines = []history.CrashLine{{Node: 1, Line: line}}
+		h.CrashLines = []history.CrashLine{{Node: 1, Line: line, Damage: strings.HasSuffix(line, "image is malformed")}}
 	}
 	const onPurpose = "panic: sync: input/output error"
 	checkCases(t, "unexpected_exit", map[string]testCase{

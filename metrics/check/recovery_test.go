@@ -68,12 +68,15 @@ func TestGrowth(t *testing.T) {
 			u := h.Usage[1]
 			u.Repeated = true
 			for range 2 {
-				probe := history.Operation{Index: len(h.Operations), Probe: true, Outcome: history.OK, Invoked: u.At, Returned: u.At + ms}
+				probe := history.Operation{Probe: true, Outcome: history.OK, Invoked: u.At, Returned: u.At + ms}
 				if hasErrors {
 					probe.Outcome = history.Unknown
 				}
+				for range 3 { // fewer failures are no outage
+					probe.Index = len(h.Operations)
+					h.Operations = append(h.Operations, probe)
+				}
 				u.At += 2 * ms
-				h.Operations = append(h.Operations, probe)
 				h.Usage = append(h.Usage, u)
 			}
 		}

@@ -74,7 +74,7 @@ func TestNodesThatRefuseToServe(t *testing.T) {
 		}, want: passes()},
 		"unreadable after the limit":  {change: unreadableAt(3*time.Second, unchanged), want: fails()},
 		"unreadable within the limit": {change: unreadableAt(time.Second, unchanged), want: passes()},
-		"unreadable in an earlier release": {
+		"unreadable without probes": {
 			change: unreadableAt(3*time.Second, func(h *history.History) { h.Expectations.ProbeRate = 0 }), want: passes(),
 		},
 	})

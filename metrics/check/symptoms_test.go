@@ -112,8 +112,8 @@ func TestAPanicExplainsAMemberWithoutQuorum(t *testing.T) {
 		t.Error(d)
 	}
 	r.Symptoms = nil
-	if old := r.Failures(); len(old) != 1 || !old[0].Signature.Matches(want[0].Signature) {
-		t.Errorf("the record of an earlier release has the failures %+v", old)
+	if old := r.Failures(); len(old) != 1 || old[0].Signature != "crash" || old[0].Checker != "crash_log" {
+		t.Errorf("a record without symptoms has the failures %+v", old)
 	}
 	for _, other := range []metrics.Signature{"", "crash", "crash: panic", "crash: " + snapshotPanic + " (in main.main)"} {
 		if other.Matches(want[0].Signature) {

@@ -4,16 +4,17 @@ import (
 	"bytes"
 	"errors"
 	"strconv"
+
+	"chaosctl/internal/input/storedfile"
 )
 
-// Schema is the version of the file format, which docs/reference/records.md describes. It changes when old readers
-// cannot read the new format.
-const Schema = "chaosctl-history/1"
+// Schema names the kind of file, which docs/reference/records.md describes.
+const Schema = storedfile.HistorySchema
 
 // Errors of Decode.
 var (
 	ErrTruncated = errors.New("the history is truncated: run the cycle again")
-	ErrSchema    = errors.New("the history has an unsupported schema: use the version of chaosctl that wrote it")
+	ErrSchema    = storedfile.ErrUnsupported
 	ErrCorrupt   = errors.New("the file is damaged or not a history")
 )
 
@@ -29,6 +30,7 @@ type fileHeader struct {
 // fileFormat is the part of the header that every format has.
 type fileFormat struct {
 	Schema    string `json:"schema"`
+	Format    int    `json:"format"`
 	WrittenBy string `json:"written_by"` // the build
 }
 

@@ -2,41 +2,37 @@ package history
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"fmt"
 
-	"chaosctl/internal/input/oldformat"
+	"chaosctl/internal/input/storedfile"
 )
 
-// lineReader reads the lines of a history in today's format, whichever release wrote them.
+// lineReader reads the lines of a history in today's shape.
 type lineReader struct {
 	input *inputReader
 	lines *json.Decoder
-	isOld bool
+
+	migrateChunk func([]byte) ([]byte, error) // nil if the chunks need no migration
 }
 
-// header reads the first line. It checks the schema first, because all other keys may differ in another format.
-func (r *lineReader) header() (fileHeader, error) {
+// header reads the first line.
+func (r *lineReader) header() (header fileHeader, err error) {
 	var line json.RawMessage
-	var format fileFormat
 	if err := r.lines.Decode(&line); err != nil {
 		return fileHeader{}, r.input.classify(err)
 	}
-	if err := json.Unmarshal(line, &format); err != nil {
-		return fileHeader{}, r.input.classify(err)
+	if line, r.migrateChunk, err = storedfile.History(line); err != nil {
+		return fileHeader{}, err
 	}
-	writer := cmp.Or(format.WrittenBy, "an unknown build")
-	if format.Schema != Schema {
-		return fileHeader{}, fmt.Errorf("%w: %q, written by %q", ErrSchema, format.Schema, writer)
-	}
-	line, r.isOld = oldformat.HistoryHeader(line)
-	var header fileHeader
 	if err := json.Unmarshal(line, &header); err != nil {
 		return fileHeader{}, r.input.classify(err)
 	}
+	if header.Schema == "" {
+		return fileHeader{}, fmt.Errorf("the history has no schema; %w", ErrSchema)
+	}
 	if err := checkExpectations(line); err != nil {
-		return fileHeader{}, fmt.Errorf("%w: expectations, written by %q: %w", ErrSchema, writer, err)
+		return fileHeader{}, fmt.Errorf("expectations, written by %q: %w; %w", header.WrittenBy, err, ErrSchema)
 	}
 	return header, nil
 }
@@ -56,14 +52,14 @@ func checkExpectations(header []byte) error {
 
 // chunk reads the next line. It returns io.EOF after the last one.
 func (r *lineReader) chunk(into *fileChunk) error {
-	if !r.isOld {
+	if r.migrateChunk == nil {
 		return r.lines.Decode(into)
 	}
 	var line json.RawMessage
 	if err := r.lines.Decode(&line); err != nil {
 		return err
 	}
-	line, err := oldformat.HistoryChunk(line)
+	line, err := r.migrateChunk(line)
 	if err != nil {
 		return err
 	}

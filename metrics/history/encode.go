@@ -9,6 +9,7 @@ import (
 	"slices"
 	"unicode/utf8"
 
+	"chaosctl/internal/input/storedfile"
 	"chaosctl/internal/sys/buildinfo"
 )
 
@@ -60,7 +61,7 @@ type numberedList struct {
 func (e *encoder) history(info CycleInfo, h *History) error {
 	info.StartedAt = info.StartedAt.UTC()
 	err := e.out.Encode(fileHeader{
-		fileFormat: fileFormat{Schema, buildinfo.Writer()},
+		fileFormat: fileFormat{Schema, storedfile.Format, buildinfo.Writer()},
 		Info:       info, History: *h, Operations: len(h.Operations), Observations: len(h.Observations),
 	})
 	if err != nil {

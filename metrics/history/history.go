@@ -111,9 +111,9 @@ type Exit struct {
 	// Of a process that ended by itself or never became ready, if its last output says why:
 	Message string `json:"message,omitempty"`
 	Frame   string `json:"frame,omitempty"` // the innermost function of the program itself
-	// FormerMessage is the line of a stack that releases took for the message. Their signatures have it.
+	// FormerMessage is the line of a stack that stands for the message in the alias of the crash.
 	FormerMessage string `json:"former_message,omitempty"`
-	// FormerFrame is the function of a library that releases took for Frame.
+	// FormerFrame is the function of a library that stands for Frame in that alias.
 	FormerFrame string `json:"former_frame,omitempty"`
 }
 
@@ -210,9 +210,7 @@ type History struct {
 	Advice          string           `json:"advice,omitempty"`          // of the adapter, about another key that may explain a failure
 	OtherWorkloads  []string         `json:"other_workloads,omitempty"` // as in system.Kind
 	Rereads         []Reread         `json:"rereads,omitempty"`
-	Liveness        []LivenessCheck  `json:"liveness,omitempty"` // in the order of time; empty without probes, and from earlier releases
-	// ChecksDeadNodes is set if an acknowledgement of a dead node refutes the description. Earlier releases keep their verdicts.
-	ChecksDeadNodes bool `json:"checks_dead_nodes,omitempty"`
+	Liveness        []LivenessCheck  `json:"liveness,omitempty"` // in the order of time; empty without probes
 	// Refusals has the results of the control for operations that the service has kept refusing after a fault.
 	Refusals []Refusal `json:"refusals,omitempty"`
 	// Unlisted has a sample of the acknowledged keys that no final list shows, if single reads have found all of that sample.
@@ -227,8 +225,6 @@ type History struct {
 	ResponseChecks []ResponseCheck `json:"response_checks,omitempty"`
 	// RepeatsLoad is set if the cycle repeats its load after a rise of resource usage. Otherwise each rise counts as a leak.
 	RepeatsLoad bool `json:"repeats_load,omitempty"`
-	// LeakNeedsOutage is set if single failed writes do not show that a node has run out of files. Earlier releases keep their verdicts.
-	LeakNeedsOutage bool `json:"leak_needs_outage,omitempty"`
 	// Checkout is the name of the folder with the description. Messages may have it, and signatures must not.
 	Checkout string `json:"checkout,omitempty"`
 	// Output holds the unusual lines of the logs of a failed cycle, in the order of time. It decides no verdict.

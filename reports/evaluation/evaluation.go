@@ -1,9 +1,10 @@
 // Package evaluation derives the verdict of stored campaigns. It evaluates their histories again with the current checkers, and compares
-// them with the other files. Damaged and contradictory files are never a pass.
+// them with the other files. Damaged and contradictory files are never a pass. Cycles of an older format keep their stored verdict.
 package evaluation
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"path/filepath"
 	"slices"
@@ -26,6 +27,8 @@ type Result struct {
 
 	Skipped      int      `json:"-"` // histories that were not evaluated, because of Options.MaxHistories
 	OtherReasons []string `json:"-"` // those of the summary that Verify found in other files than those of the cycles
+
+	keptVerdicts int // cycles of an older format whose stored verdict counts, although today's checkers give another
 }
 
 // Options of an evaluation. The zero value evaluates everything.
@@ -54,8 +57,15 @@ func Verify(path string, o Options) (verify.Report, Result) {
 	}
 	report := verify.Revised(path, cycles, run.overturned())
 	report.Service = run.Summary.Service
+	if run.keptVerdicts > 0 {
+		report.Remarks = append(report.Remarks, run.describeKeptVerdicts())
+	}
 	run.addReport(report)
 	return report, run
+}
+
+func (r *Result) describeKeptVerdicts() string {
+	return fmt.Sprintf("the campaign has an older format and keeps its stored verdicts; today's checkers judge %d of its cycles differently", r.keptVerdicts)
 }
 
 // addReport adds the reasons of a report that do not repeat those of the cycles.
@@ -139,7 +149,7 @@ func (e *evaluator) readRecords(path string) {
 }
 
 // entriesFor returns the known entries that may accept the failures of a stored cycle. If its campaign has rejected an entry, that
-// decision stays, although a later release may match more.
+// decision stays, although today's rules may match more.
 func (e *evaluator) entriesFor(stored metrics.Record) []metrics.KnownFailure {
 	return slices.DeleteFunc(slices.Clone(e.stored.Facts.Known), func(k metrics.KnownFailure) bool {
 		isSame := func(other metrics.KnownFailure) bool {
@@ -149,7 +159,7 @@ func (e *evaluator) entriesFor(stored metrics.Record) []metrics.KnownFailure {
 	})
 }
 
-// skipInterrupted accounts for the histories of interrupted cycles that have run again. Release 0.6.0 left them beside the new ones.
+// skipInterrupted accounts for the histories of interrupted cycles that have run again. They may lie beside the new ones.
 func (e *evaluator) skipInterrupted(path string) {
 	for r, err := range reports.Records(filepath.Join(path, reports.InterruptedFile)) {
 		if err != nil { // most campaigns have no such file
@@ -174,12 +184,7 @@ func (e *evaluator) evaluate(stored metrics.Record) metrics.Record {
 	h.hasRecord = true
 	if h.isEvaluated {
 		r := e.judge.Restore(h.record, stored.Findings)
-		r.Purpose = stored.Purpose // a cycle does not know it
-		r.Symptoms = metrics.RestoreSymptoms(r.Symptoms, stored.Symptoms)
-		r = r.WithDiagnoses(stored.Diagnoses)
-		if keepsExercises(stored, r) {
-			r.Guarantees = stored.Guarantees
-		}
+		r.Purpose = stored.Purpose                                                      // a cycle does not know it
 		lacksChecker := len(e.judge.Missing()) > 0 && r.Verdict == metrics.Inconclusive // one difference says that for all cycles
 		if !lacksChecker {
 			e.addChanges(stored, r)
@@ -190,18 +195,16 @@ func (e *evaluator) evaluate(stored metrics.Record) metrics.Record {
 		e.Differences = append(e.Differences, slices.DeleteFunc(metrics.CompareRecords(stored, r), func(d metrics.Difference) bool {
 			return lacksChecker && d.Kind == metrics.VerdictChanged && stored.Verdict == metrics.Pass
 		})...)
-		return r
+		kept := r.WithStoredVerdict(stored)
+		if kept.Verdict != r.Verdict && !lacksChecker {
+			e.keptVerdicts++
+		}
+		return kept.WithDiagnoses(stored.Diagnoses)
 	}
 	if stored.Campaign != h.record.Campaign || stored.Seed != h.record.Seed {
 		e.addDifference(metrics.EvidenceDiffers, stored, "the record and the history belong to different campaigns")
 	}
 	return e.judge.Record(JudgeRecord(stored))
-}
-
-// keepsExercises reports whether a record decides which promises its cycle has tested. Releases without liveness checks had other rules
-// for that, and chose their faults by them. Today's rules could change the verdict of a campaign although no cycle changes its own.
-func keepsExercises(stored, evaluated metrics.Record) bool {
-	return evaluated.Liveness == nil && stored.Guarantees != nil && stored.Verdict == evaluated.Verdict
 }
 
 // evaluateRecord evaluates a cycle that has no history.

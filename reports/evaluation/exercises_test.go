@@ -38,6 +38,7 @@ func TestEarlierReleasesDecideWhatTheyExercised(t *testing.T) {
 
 		verdict, findings := check.Evaluate(&h)
 		r := metrics.NewRecord(info, &h, verdict, findings)
+		r.Format = 0
 		r.Guarantees = test.stored
 		line, err := json.Marshal(r)
 		must(t, err)

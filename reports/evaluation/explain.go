@@ -19,8 +19,6 @@ func Explain(path string, info history.CycleInfo, h *history.History, o timeline
 	run, _ := reports.ReadRunFacts(path) // the history explains a cycle even if the other files are damaged
 	j, _ := judge.New(run, checkers)
 	j.Require(h.Checkers)
-	var stored []metrics.Finding
-	needsRecord := len(j.Missing()) > 0 || len(h.Liveness) == 0
 	o.Passed = &timeline.PassedKinds{}
 	for r, err := range reports.Records(path) {
 		if err != nil {
@@ -31,11 +29,13 @@ func Explain(path string, info history.CycleInfo, h *history.History, o timeline
 			o.Stored = &r
 		}
 	}
-	if needsRecord && o.Stored != nil {
-		stored = o.Stored.Findings
+	var stored metrics.Record
+	if o.Stored != nil {
+		stored = *o.Stored
 	}
-	_, findings := j.History(h, stored)
-	t := timeline.FromFindings(info, h, findings, o)
+	verdict, findings := j.History(h, stored.Findings)
+	record := metrics.NewRecordWithoutHistograms(info, h, verdict, findings).WithStoredVerdict(stored)
+	t := timeline.FromFindings(info, h, record.Findings, o)
 	t.Service = run.Facts.Service
 	t.AddNeeds(run.Facts.Reproduced)
 	return t

@@ -66,6 +66,9 @@ func (e *evaluator) summarize() {
 		run.Facts.Decision = run.Test.Evaluate(e.losses).Summary
 	}
 	e.Summary = e.summary.Summary(run.Facts)
+	if e.keptVerdicts > 0 {
+		e.Summary.AddNote("", e.describeKeptVerdicts())
+	}
 	invalidating := 0
 	for _, d := range e.Differences {
 		if !d.InvalidatesPass() {

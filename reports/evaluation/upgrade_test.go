@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"chaosctl/metrics"
+	"chaosctl/metrics/check"
 	"chaosctl/metrics/history"
 	"chaosctl/reports"
 	"chaosctl/reports/evaluation"
@@ -65,15 +66,22 @@ func TestOldCampaignsOpenWhole(t *testing.T) {
 			if diff := cmp.Diff(evaluated[i].Failures(), r.Failures(), newFields); diff != "" {
 				t.Errorf("failures of %s (-history +record):\n%s", name, diff)
 			}
-			wantSameFindings(t, r, evaluated[i])
+			if diff := cmp.Diff(r.Findings, evaluated[i].Findings); diff != "" {
+				t.Errorf("findings of %s (-stored +shown):\n%s", name, diff)
+			}
+			wantSameFindings(t, dir, r)
 		}
 	}
 }
 
-func wantSameFindings(t *testing.T, stored, evaluated metrics.Record) {
+// wantSameFindings compares a migrated record with the findings that today's checkers give its history.
+func wantSameFindings(t *testing.T, dir string, stored metrics.Record) {
 	t.Helper()
+	_, h, err := reports.ReadCycle(dir, reports.CycleSelector{Cycle: stored.Cycle, Faults: []string{stored.FaultSpec}})
+	must(t, err)
+	_, findings := check.Evaluate(&h)
 	today := map[string]metrics.Finding{}
-	for _, f := range evaluated.Findings {
+	for _, f := range findings {
 		today[f.Checker] = f
 	}
 	for _, f := range stored.Findings {
@@ -135,6 +143,10 @@ func TestUnknownFormatsAreNoPass(t *testing.T) {
 		{reports.SummaryFile, `chaosctl/1`, `chaosctl/2`, `"chaosctl/2"`},
 		{reports.RecordsFile, `"schema":"chaosctl/1","campaign":"deletes"`, `"schema":"chaosctl/2","campaign":{}`, `"chaosctl/2"`},
 		{historyFile, `"chaosctl-history/1"`, `"chaosctl-history/2","written_by":"v9","info":1`, `"chaosctl-history/2", written by "v9"`},
+		{reports.CampaignFile, `"id"`, `"format": 1000, "id"`, "newer format 1000"},
+		{reports.SummaryFile, `"schema"`, `"format": 1000, "schema"`, "newer format 1000"},
+		{reports.RecordsFile, `"schema"`, `"format":1000,"schema"`, "newer format 1000"},
+		{historyFile, `"schema"`, `"format":1000,"written_by":"v9","schema"`, `newer format 1000, written by "v9"`},
 		{historyFile, `"durable"`, `"serializable"`, `"serializable"`},
 	} {
 		dir := oldCampaign(t, "deletes")

@@ -22,6 +22,7 @@ type cyclePage struct {
 	Record         metrics.Record
 	Findings       []metrics.Finding // the deciding ones first
 	Timeline       charts.Chart
+	Evaluated      metrics.Verdict   // by today's checkers
 	Explained      timeline.Timeline // the events explain the verdict
 	Events         []reports.EventLine
 	Witnesses      []witness
@@ -55,15 +56,17 @@ const (
 func newCyclePage(c *campaign, one *cycle, info history.CycleInfo, h *history.History) *cyclePage {
 	verdict, findings := c.judge.History(h, one.failures)
 	record := metrics.NewRecord(info, h, verdict, findings)
-	record.Symptoms = metrics.RestoreSymptoms(record.Symptoms, one.symptoms)
+	if one.old != nil {
+		record = record.WithStoredVerdict(*one.old)
+	}
 	record = record.WithDiagnoses(reports.ReadDiagnoses(filepath.Join(c.Dir, one.trial)))
 	if one.trial != "" {
 		record.Purpose = metrics.ForTrial
 	}
 	p := &cyclePage{
 		cycle: one, Campaign: c.ID, Dir: c.Dir, Name: c.histories.page(one), file: c.histories.path(one.Fault, one.Spec, one.Number),
-		Verdict: verdict, Record: record, Findings: findings,
-		Explained: timeline.FromFindings(info, h, findings, timeline.Options{Checkers: c.judge.Checkers(), Passed: &c.passed, Stored: &record}),
+		Verdict: record.Verdict, Evaluated: verdict, Record: record, Findings: slices.Clone(record.Findings),
+		Explained: timeline.FromFindings(info, h, record.Findings, timeline.Options{Checkers: c.judge.Checkers(), Passed: &c.passed, Stored: &record}),
 	}
 	p.Explained.AddNeeds(c.Summary.Failures)
 	p.Timeline = charts.TimelineOfFailures(h, p.Explained.Failures)

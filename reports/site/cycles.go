@@ -33,7 +33,7 @@ type cycle struct {
 	hasRows, isControl bool
 	isChain            bool              // Fault is only the first of its generated faults
 	failures           []metrics.Finding // they stay if their checker is missing
-	symptoms           []metrics.Symptom
+	old                *metrics.Record   // its verdict and evidence, if it has an older format
 }
 
 func newCycle(recorded metrics.Verdict, r metrics.Record) cycle {
@@ -42,7 +42,12 @@ func newCycle(recorded metrics.Verdict, r metrics.Record) cycle {
 		Verdict: r.Verdict, Recorded: recorded, outcomes: outcomesOf(r), hasRows: r.Family == "", isControl: r.Control,
 		started: r.StartedAt, duration: fromMS(r.DurationMS), outage: r.Outage, isChain: r.Generated && len(r.FaultWindows) > 1,
 	}
-	c.symptoms = r.Symptoms
+	if r.HasOldFormat() {
+		c.old = &metrics.Record{
+			Schema: r.Schema, Format: r.Format, Verdict: r.Verdict, Findings: r.Findings, LostAcked: r.LostAcked,
+			Known: r.Known, Symptoms: r.Symptoms, Guarantees: r.Guarantees, Excuses: r.Excuses,
+		}
+	}
 	c.group = faultID{c.Fault, strings.Clone(r.Group())}
 	for _, f := range r.Findings {
 		if f.Verdict == metrics.Fail {

@@ -19,6 +19,9 @@ func generated(verdict metrics.Verdict, checker string, kinds ...string) metrics
 		Guarantees: map[string]metrics.Exercise{"durable": metrics.Exercised, "failover": metrics.Missed},
 		Findings:   []metrics.Finding{{Checker: checker, Verdict: verdict, Gating: true}},
 	}
+	if checker == metrics.AckedLostCheck {
+		r.Findings[0].Guarantee = "durable"
+	}
 	for _, kind := range kinds {
 		r.Fault, r.FaultWindows = kinds[0], append(r.FaultWindows, history.FaultWindow{Fault: kind + "(node=1)", Effective: true})
 	}

@@ -59,7 +59,7 @@ func failuresOf(h *history.History, verdict metrics.Verdict, findings []metrics.
 	if stored != nil {
 		record.Purpose = stored.Purpose
 		record.Diagnoses = stored.Diagnoses
-		record.Symptoms = metrics.RestoreSymptoms(record.Symptoms, stored.Symptoms)
+		record = record.WithStoredVerdict(*stored)
 	}
 	failures := record.Failures()
 	for i, s := range failures {

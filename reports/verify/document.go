@@ -12,8 +12,7 @@ import (
 	"strconv"
 	"strings"
 
-	"chaosctl/internal/input/oldformat"
-	"chaosctl/metrics"
+	"chaosctl/internal/input/storedfile"
 	"chaosctl/reports"
 )
 
@@ -32,8 +31,11 @@ func readDocument(dir, name string) (document, error) {
 	case err != nil:
 		return nil, err
 	}
+	if text, err = storedfile.Document(text); err != nil {
+		return nil, err
+	}
 	var value any
-	decoder := json.NewDecoder(bytes.NewReader(oldformat.Document(text)))
+	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.UseNumber()
 	if err := decoder.Decode(&value); err != nil {
 		return nil, err
@@ -42,15 +44,7 @@ func readDocument(dir, name string) (document, error) {
 	if !ok {
 		return nil, errors.New("the file is not a JSON object")
 	}
-	return object, document(object).checkSchema()
-}
-
-// checkSchema returns an error if the document has a format that this program cannot read.
-func (d document) checkSchema() error {
-	if schema := d.get("schema"); schema != nil {
-		return metrics.CheckSchema(fmt.Sprint(schema))
-	}
-	return nil
+	return object, nil
 }
 
 // describeLog describes the totals that a log contains. They explain a failure, but are no evidence for a pass.

@@ -1,7 +1,6 @@
 package crashat
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,14 +9,10 @@ import (
 
 	"chaosctl/faults/fault"
 	"chaosctl/faults/internal/place"
-	"chaosctl/internal/input/oldformat"
 	"chaosctl/internal/sys/callhook"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )
-
-// anyCallLimit is for a schedule that was written for 0.4.0, which nothing tells from a newer one.
-const anyCallLimit = "call=any also counts opens and writes; for the step that 0.4.0 hit, write call=" + oldformat.AnyCall
 
 // missError says why the fault had no effect. It is no failure of the harness.
 type missError string
@@ -63,9 +58,6 @@ func (c crashAt) Inject(ctx context.Context, t fault.Target) (fault.Injection, e
 		a.window.Reason = fmt.Sprintf("%s %s", n.Label(), miss)
 	} else if err != nil {
 		return nil, err
-	}
-	if c.call == anyCall && a.plan.drawn == nil {
-		a.window.Limit = cmp.Or(a.window.Limit, anyCallLimit)
 	}
 	a.window.Effective = a.window.Reason == ""
 	return t.Active(a.window, nil), nil

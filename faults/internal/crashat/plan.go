@@ -8,10 +8,10 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 
 	"chaosctl/faults/fault"
 	"chaosctl/faults/internal/place"
-	"chaosctl/internal/input/oldformat"
 	"chaosctl/internal/sys/callhook"
 	"chaosctl/internal/sys/executable"
 	"chaosctl/internal/sys/filecall"
@@ -43,8 +43,8 @@ func (c crashAt) newPlan(t fault.Target, n fault.Node, hook *callhook.Node) (pla
 	if c.isBlind() {
 		c, p.drawn = c.withEarlyChoice(t)
 	}
-	if c.call == anyCall && t.Drawn("call") == oldformat.AnyCall { // a replay of a cycle that 0.4.0 has stored
-		c.call = oldformat.AnyCall
+	if counted := t.Drawn("call"); c.call == anyCall && strings.Contains(counted, "+") { // a replay counts the calls that its record lists
+		c.call = counted
 		p.drawn = map[string]string{"call": c.call, "n": strconv.Itoa(c.n)}
 	}
 	p.task = c.task()

@@ -73,7 +73,7 @@ func risesOf(h *history.History, p Process, resource Resource) (all []Rise) {
 	if open == nil {
 		return all
 	}
-	if !h.RepeatsLoad { // the allowance is the only evidence, as in the histories of releases up to 0.5.0
+	if !h.RepeatsLoad { // the allowance is the only evidence
 		open.State = Leak
 	}
 	return append(all, *open)

@@ -82,9 +82,6 @@ func (c Change) endsInOutage(h *history.History) bool {
 		if hasFailed(op) {
 			t.lastFailures = kinds[kind].lastFailures + 1
 		}
-		if t.lastFailures > 0 && !h.LeakNeedsOutage {
-			return true
-		}
 		kinds[kind] = t
 	}
 	for _, t := range kinds {

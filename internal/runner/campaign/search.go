@@ -43,10 +43,9 @@ func (q Request) planSearch(r runner.Registry, c *runner.Campaign, service syste
 		FitsLimits:  !q.statesLimits(service.Defaults),
 		KeepsWrites: q.Writes != 0,
 
-		Tuning:        os.Getenv(search.TuningVariable),
-		TestsPromises: true,
-		Without:       q.Without,
-		Waived:        search.Waived(r.FaultsFor(service), q.Without),
+		Tuning:  os.Getenv(search.TuningVariable),
+		Without: q.Without,
+		Waived:  search.Waived(r.FaultsFor(service), q.Without),
 	}
 	for _, role := range service.Roles {
 		if role.Trusted {

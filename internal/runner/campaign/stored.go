@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"chaosctl/internal/input/oldformat"
+	"chaosctl/internal/input/storedfile"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/catalog"
 	"chaosctl/internal/runner/schedule"
@@ -173,7 +173,6 @@ func drawnIn(dir, fault string, first, last int) map[string]map[string]string {
 			break // after SIGKILL, the last line may be incomplete
 		}
 		for _, w := range r.FaultWindows {
-			w.Drawn = oldformat.Drawn(r.WrittenBy, w.Fault, w.Drawn)
 			if w.Drawn != nil && first <= r.Cycle && r.Cycle <= last && (r.Generated || r.FaultSpec == fault) {
 				drawn[w.ID] = w.Drawn
 			}
@@ -182,7 +181,7 @@ func drawnIn(dir, fault string, first, last int) map[string]map[string]string {
 	return drawn
 }
 
-// findSchedule returns the index of the schedule that a text means, or else meant in an earlier release.
+// findSchedule returns the index of the schedule that a text means, or else meant before the settings were migrated.
 func (p *Plan) findSchedule(text string) (int, error) {
 	switch {
 	case text == "" && len(p.Schedules) == 1:
@@ -191,7 +190,7 @@ func (p *Plan) findSchedule(text string) (int, error) {
 		return 0, inputError("the campaign has several faults: choose one of %v with --fault", p.Schedules)
 	}
 	wanted, err := schedule.Parse(p.Registry.Faults, text)
-	former, _ := schedule.Parse(p.Registry.Faults, oldformat.Fault(text)) // an invalid one matches nothing
+	former, _ := schedule.Parse(p.Registry.Faults, storedfile.Fault(text)) // an invalid one matches nothing
 	for _, meant := range []schedule.Schedule{wanted, former} {
 		if i := slices.IndexFunc(p.Schedules, func(s schedule.Schedule) bool { return s.String() == meant.String() }); i >= 0 && err == nil {
 			return i, nil

@@ -38,10 +38,8 @@ func (in *Inputs) NewHistory(number int) history.History {
 	}
 	h.Expectations.SetTraits(in.System.Traits())
 	h.Expectations.Control = in.Schedule.IsControl() || in.Policy.IsControl
-	h.ChecksDeadNodes = true
 	h.Expectations.Generated = in.Policy.AllowsMissedFaults
 	h.RepeatsLoad = h.Expectations.HasProbes() && in.Settings.Guarantees.Bounded
-	h.LeakNeedsOutage = h.RepeatsLoad
 	h.Checkout = in.Checkout
 	h.Unstated = slices.DeleteFunc(slices.Clone(in.System.Unstated), func(key string) bool { // a flag may state it
 		g := in.Settings.Guarantees

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"chaosctl/internal/input/oldformat"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
@@ -83,7 +82,7 @@ func (t Task) unmetPromise(r metrics.Record, checker metrics.Finding) string {
 		return "the system guarantees less: it now may refuse requests after a disk error"
 	}
 	isAboutData := isLoss(t.Scope) || checker.Guarantee == durable || checker.Guarantee == checker.Checker
-	if t.Claim.Guarantees == nil && isAboutData && hasPowerCut(r) && r.Guarantees[synced] == "" { // a file of an earlier release
+	if t.Claim.Guarantees == nil && isAboutData && hasPowerCut(r) && r.Guarantees[synced] == "" { // the reproducer states no guarantees
 		return "the system guarantees less: it does not guarantee " + synced
 	}
 	// Other guarantees can break in a cycle without their event, such as durable without a crash.
@@ -120,9 +119,7 @@ func (t Task) unserved(r metrics.Record) string {
 	return ""
 }
 
-func awaitsRestart(e metrics.Excuse) bool {
-	return e.AwaitsRestart || oldformat.AwaitsRestart(e.Reason)
-}
+func awaitsRestart(e metrics.Excuse) bool { return e.AwaitsRestart }
 
 func livenessOf(r metrics.Record) metrics.Liveness {
 	if r.Liveness == nil {

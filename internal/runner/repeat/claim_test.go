@@ -107,7 +107,6 @@ func TestWeakerSettingsAreNoFix(t *testing.T) {
 
 func TestAllowingRefusalsIsNoFix(t *testing.T) {
 	wantNoFixWith(t, metrics.Excuse{AwaitsRestart: true})
-	wantNoFixWith(t, metrics.Excuse{Reason: "may refuse requests until its restart after disk_error"}) // as 0.7.0 stored it
 }
 
 func wantNoFixWith(t *testing.T, excuse metrics.Excuse) {

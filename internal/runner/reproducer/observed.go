@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"chaosctl/faults/fault"
-	"chaosctl/internal/input/oldformat"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/repeat"
 	"chaosctl/internal/runner/schedule"
@@ -38,7 +37,7 @@ func (y Cycle) Planned(kinds []fault.Kind, campaign cycle.Settings) (Case, error
 	return NewCase(s, campaign).Replacing(func(position int, f fault.Fault) fault.Fault {
 		w := y.window(position)
 		f.Duration = max(f.Duration, w.Planned) // a later attempt holds it longer
-		return WithParams(f, y.repeatable(f, oldformat.Drawn(y.Record.WrittenBy, w.Fault, w.Drawn)))
+		return WithParams(f, y.repeatable(f, w.Drawn))
 	}), nil
 }
 

@@ -188,7 +188,7 @@ func store() *campaign {
 }
 
 func thorough(t *testing.T, seed uint64, nodes int, roles history.Roles) search.Config {
-	settings := search.Settings{TestsPromises: true, Heavy: true, Surveys: len(roles) > 1, FitsClients: true, FitsLimits: true}
+	settings := search.Settings{Heavy: true, Surveys: len(roles) > 1, FitsClients: true, FitsLimits: true}
 	c := config(t, settings, seed, nodes, roles)
 	c.Concurrency = 8
 	c.Guarantees = history.Guarantees{Durable: true}

@@ -33,7 +33,7 @@ func addGuaranteeTests(s *service) {
 			}
 		})
 	}
-	if s.Gentle || !s.TestsPromises {
+	if s.Gentle {
 		return
 	}
 	onData := func(guarantee string, with setup, k *kind, nodes string) {
@@ -88,7 +88,7 @@ func addGuaranteeTest(s *service, guarantee string, with setup, write func(*move
 
 // addHeldFaults keeps one node away for longer than the recovery limit, if the service must do without it.
 func addHeldFaults(s *service) {
-	if s.MaxRecovery == 0 || !s.TestsPromises {
+	if s.MaxRecovery == 0 {
 		return
 	}
 	hold := s.holdTime()

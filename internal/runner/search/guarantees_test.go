@@ -13,7 +13,7 @@ import (
 )
 
 func TestFaultsAreHeldWhileServiceIsOwed(t *testing.T) {
-	own := search.Settings{TestsPromises: true}
+	own := search.Settings{}
 	cached := history.Roles{{Name: "db", Count: 1, HoldsData: true}, {Name: "web", Count: 1, Serves: true}, {Name: "cache", Count: 1, Optional: true}}
 	for name, test := range map[string]struct {
 		settings  search.Settings
@@ -27,8 +27,7 @@ func TestFaultsAreHeldWhileServiceIsOwed(t *testing.T) {
 		"a short search":      {own, true, cached, 30 * time.Second, []string{"kill(node=2,", "partition(nodes=2,", "pause(node=2,"}},
 		"too short a search":  {own, false, nil, 10 * time.Second, nil},
 		"no failover":         {own, true, nil, time.Hour, nil},
-		"an existing service": {search.Settings{TestsPromises: true, Gentle: true}, false, nil, time.Hour, nil},
-		"an earlier release":  {search.Settings{}, false, nil, time.Hour, nil},
+		"an existing service": {search.Settings{Gentle: true}, false, nil, time.Hour, nil},
 	} {
 		c := config(t, test.settings, 1, 3, test.roles)
 		c.Guarantees.ManualFailover = test.isManual
@@ -44,7 +43,7 @@ func TestFaultsAreHeldWhileServiceIsOwed(t *testing.T) {
 
 func TestSearchOpensWithAPowerCutIfSyncedIsPromised(t *testing.T) {
 	for _, isSynced := range []bool{true, false} {
-		c := config(t, search.Settings{TestsPromises: true}, 1, 3, nil)
+		c := config(t, search.Settings{}, 1, 3, nil)
 		c.Guarantees = history.Guarantees{Durable: true, Unsynced: !isSynced}
 		first := each.Map(search.New(c).Next(time.Minute, search.MaxCycles), func(c search.Cycle) string { return c.Schedule })
 		if slices.Contains(first, "after 500ms power_cut(node=all)") != isSynced {

@@ -13,7 +13,7 @@ const maxCalmTries = 5
 // search is inconclusive. With one client, most kills find no lock. The kill is repeated until it passes.
 func addCalmCrashes(s *service) {
 	restart := s.kindFor(fault.OnRestart)
-	if len(s.Known) == 0 || !s.TestsPromises || restart == nil {
+	if len(s.Known) == 0 || restart == nil {
 		return
 	}
 	t := target{setup: setup{isAlone: true, ownsCluster: true}, priority: profiling, isOnce: true, needsPass: true}

@@ -11,7 +11,7 @@ import (
 func (p requestPlace) addLastingFailure(s *service) {
 	servers := s.cluster.members(p.To)
 	isOptional := len(servers) > 0 && s.Roles.Of(servers[0]).Optional
-	if !isOptional || p.IsHandshake || s.MaxRecovery == 0 || !s.TestsPromises {
+	if !isOptional || p.IsHandshake || s.MaxRecovery == 0 {
 		return
 	}
 	for _, outcome := range slices.DeleteFunc(p.cheapOutcomes(s), func(o cheapOutcome) bool { return o.isMinor }) {

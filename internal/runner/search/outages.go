@@ -40,7 +40,7 @@ type outages struct {
 
 // add adds the outages of the dependencies that a record reveals. Call it after places.add, which collects the links.
 func (o *outages) add(r metrics.Record) {
-	if r.Profile == nil || o.Gentle || !o.TestsPromises {
+	if r.Profile == nil || o.Gentle {
 		return
 	}
 	for _, w := range r.FaultWindows {

@@ -25,9 +25,6 @@ type Settings struct {
 	FitsLimits  bool `json:"fits_limits,omitempty"`
 	KeepsWrites bool `json:"keeps_writes,omitempty"` // the user has chosen the operations of a cycle
 
-	// TestsPromises is false for the campaigns of earlier releases, which resume without cycles that test their guarantees.
-	TestsPromises bool `json:"tests_promises,omitempty"`
-
 	OtherWorkloads []string `json:"other_workloads,omitempty"` // those of the system, which get cycles of their own
 	LargeWorkload  string   `json:"large_workload,omitempty"`  // with large values; empty if the workload is fixed
 

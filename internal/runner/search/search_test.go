@@ -57,7 +57,7 @@ func TestSlowFailoverLengthensFaults(t *testing.T) {
 }
 
 func TestGentleSearchEndsOneNodeAtATime(t *testing.T) {
-	for _, s := range store().run(t, config(t, search.Settings{Gentle: true, TestsPromises: true}, 1, 3, nil), 20).schedules {
+	for _, s := range store().run(t, config(t, search.Settings{Gentle: true}, 1, 3, nil), 20).schedules {
 		if f := s.Faults(); len(f) != 1 || strings.HasPrefix(s.Name, "kill") && f[0].Aim(3, 0).Count != 1 || s.Burst+s.Clients > 0 {
 			t.Errorf("%v", s)
 		}
@@ -71,7 +71,7 @@ func TestLeaderAndFollowersAreHit(t *testing.T) {
 
 func TestFirstCycleTimesTheFailover(t *testing.T) {
 	first := search.New(config(t, search.Settings{}, 1, 3, nil)).Next(time.Hour, search.MaxCycles)
-	if len(first) != 1 || !strings.Contains(first[0].Schedule, "kill(node=primary)") {
+	if len(first) == 0 || !strings.Contains(first[0].Schedule, "kill(node=primary)") {
 		t.Errorf("the first cluster runs %+v", first)
 	}
 }

@@ -42,7 +42,7 @@ func TestFittedLimitHasACap(t *testing.T) {
 
 func TestSettingsOfTheUserStay(t *testing.T) {
 	config := shopConfig(t, 1)
-	config.Settings = search.Settings{TestsPromises: true, Surveys: true, KeepsWrites: true, Tactics: config.Tactics}
+	config.Settings = search.Settings{Surveys: true, KeepsWrites: true, Tactics: config.Tactics}
 	config.Writes = 120
 	for _, s := range slowShop().run(t, config, 10).schedules {
 		hasFewWrites := s.Burst > 0 && (s.Burst+1)*len(s.Rounds) < config.Writes

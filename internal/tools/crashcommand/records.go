@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/internal/input/storedfile"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
@@ -106,7 +107,8 @@ func (p Point) window() history.FaultWindow {
 
 func (r *Report) record(number int, fault string, f metrics.Finding) metrics.Record {
 	return metrics.Record{
-		Schema: metrics.Schema, Campaign: filepath.Base(r.Dir), Seed: r.Seed.String(), StartedAt: r.StartedAt, Attempts: 1,
+		Schema: metrics.Schema, Format: storedfile.Format,
+		Campaign: filepath.Base(r.Dir), Seed: r.Seed.String(), StartedAt: r.StartedAt, Attempts: 1,
 		Family: history.Commands, Cycle: number, Fault: fault, FaultSpec: fault, Verdict: f.Verdict, Findings: []metrics.Finding{f},
 		Notes: append([]string{r.Rule}, r.Notes...),
 	}

@@ -13,7 +13,7 @@ func sec(n int) time.Duration { return time.Duration(n) * time.Second }
 
 // modelOf returns the model of three durable nodes with two copies and a recovery limit of 5 s, after some changes.
 func modelOf(changes ...part) *Model {
-	h := &history.History{ChecksDeadNodes: true, Expectations: history.Expectations{
+	h := &history.History{Expectations: history.Expectations{
 		Nodes: 3, Quorum: 2, MaxRecovery: sec(5), Guarantees: history.Guarantees{Durable: true, Convergent: true, CatchesUp: true},
 	}}
 	for _, apply := range changes {

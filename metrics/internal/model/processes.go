@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"chaosctl/internal/input/oldformat"
 	"chaosctl/metrics/history"
 )
 
@@ -48,9 +47,8 @@ func (m *Model) AllowsCrashLine(l history.CrashLine) bool {
 }
 
 func (m *Model) crashLineExcuse(l history.CrashLine) *condition {
-	reportsDamage := l.Damage || len(m.Checkers) == 0 && oldformat.ReportsDamage(l.Line)
 	return m.find(failing, func(c *condition) bool {
-		if reportsDamage && c.fault.Facts[history.ReadsFail] == 0 {
+		if l.Damage && c.fault.Facts[history.ReadsFail] == 0 {
 			return false
 		}
 		return c.node == l.Node && (l.Until == 0 || c.possible.meets(l.From, l.Until))

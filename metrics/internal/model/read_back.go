@@ -8,9 +8,6 @@ import (
 
 // AckOfDeadNode returns a write that was sent and acknowledged while its node was dead, or nil. Something else has then responded.
 func AckOfDeadNode(m *Model) *history.Operation {
-	if !m.ChecksDeadNodes {
-		return nil
-	}
 	for i := range m.Operations {
 		op := &m.Operations[i]
 		if op.Kind != history.Write || op.Outcome != history.OK {

@@ -8,20 +8,18 @@ import (
 )
 
 func TestAckOfDeadNode(t *testing.T) {
-	stored := func(h *history.History) { h.ChecksDeadNodes = false }
 	for name, test := range map[string]struct {
 		changes []part
 		want    bool
 	}{
-		"before the kill":       {[]part{killed(10, 20, 1), acked(1, 9)}, false},
-		"while it is dead":      {[]part{killed(10, 20, 1), acked(1, 15)}, true},
-		"a refusal":             {[]part{killed(10, 20, 1), answered(1, 15, 502)}, false},
-		"while it starts":       {[]part{killed(10, 20, 1), acked(1, 20)}, false},
-		"at another node":       {[]part{killed(10, 20, 1), acked(0, 15)}, false},
-		"through a driver":      {[]part{killed(10, 20, 1), acked(1, 15), routed}, false},
-		"while all are dead":    {[]part{killed(10, 20, 0, 1, 2), acked(1, 15), routed}, true},
-		"a kill without proof":  {[]part{killed(10, 20, 1), withoutEffect, acked(1, 15)}, false},
-		"in an earlier release": {[]part{killed(10, 20, 1), acked(1, 15), stored}, false},
+		"before the kill":      {[]part{killed(10, 20, 1), acked(1, 9)}, false},
+		"while it is dead":     {[]part{killed(10, 20, 1), acked(1, 15)}, true},
+		"a refusal":            {[]part{killed(10, 20, 1), answered(1, 15, 502)}, false},
+		"while it starts":      {[]part{killed(10, 20, 1), acked(1, 20)}, false},
+		"at another node":      {[]part{killed(10, 20, 1), acked(0, 15)}, false},
+		"through a driver":     {[]part{killed(10, 20, 1), acked(1, 15), routed}, false},
+		"while all are dead":   {[]part{killed(10, 20, 0, 1, 2), acked(1, 15), routed}, true},
+		"a kill without proof": {[]part{killed(10, 20, 1), withoutEffect, acked(1, 15)}, false},
 	} {
 		if got := AckOfDeadNode(modelOf(test.changes...)); (got != nil) != test.want {
 			t.Errorf("%s: got %+v, want %v", name, got, test.want)

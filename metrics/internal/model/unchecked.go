@@ -9,8 +9,7 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// uncheckedOutages judges the history of a release without the liveness check. Its traffic shows only whether writes returned. A stored
-// campaign keeps what its release found beyond that.
+// uncheckedOutages judges a history without liveness checks. Its traffic shows only whether writes returned.
 func uncheckedOutages(m *Model) (waits []Wait) {
 	if !m.Expectations.HasProbes() { // the clients may have finished, so only their next acknowledgement says something
 		for _, w := range m.FaultWindows {

@@ -91,18 +91,11 @@ func (j Judge) History(h *history.History, stored []metrics.Finding) (metrics.Ve
 	j.families = slices.Clip(j.families)
 	j.Require(h.Checkers)
 	findings = j.withMissing(findings, stored)
-	if len(h.Liveness) == 0 {
-		findings = withStoredRecovery(findings, stored)
-	}
 	return metrics.MergeFindings(findings), findings
 }
 
 // Restore adds the stored failures of missing checkers to a record that was made from a history.
 func (j Judge) Restore(evaluated metrics.Record, stored []metrics.Finding) metrics.Record {
-	if evaluated.Liveness == nil && hasStoredRecovery(evaluated.Findings, stored) {
-		evaluated.Findings = withStoredRecovery(evaluated.Findings, stored)
-		evaluated.Verdict = metrics.MergeFindings(evaluated.Findings)
-	}
 	if len(j.missing) > 0 {
 		evaluated.Findings = j.withMissing(evaluated.Findings, stored)
 		evaluated.Verdict = metrics.Merge(evaluated.Verdict, metrics.MergeFindings(evaluated.Findings))
@@ -141,22 +134,6 @@ func (j Judge) withMissing(findings, stored []metrics.Finding) []metrics.Finding
 		} else {
 			findings = append(findings, f)
 		}
-	}
-	return findings
-}
-
-// hasStoredRecovery reports whether the stored finding about the recovery is worse than the new one.
-func hasStoredRecovery(findings, stored []metrics.Finding) bool {
-	now := position(findings, metrics.RecoveryTimeCheck)
-	then := position(stored, metrics.RecoveryTimeCheck)
-	return now >= 0 && then >= 0 && metrics.Merge(findings[now].Verdict, stored[then].Verdict) != findings[now].Verdict
-}
-
-// withStoredRecovery keeps the partial outages that releases without the liveness check have found. Their detectors are gone.
-func withStoredRecovery(findings, stored []metrics.Finding) []metrics.Finding {
-	if hasStoredRecovery(findings, stored) {
-		findings = slices.Clone(findings)
-		findings[position(findings, metrics.RecoveryTimeCheck)] = stored[position(stored, metrics.RecoveryTimeCheck)]
 	}
 	return findings
 }

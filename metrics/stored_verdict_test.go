@@ -19,9 +19,12 @@ func TestStoredChainKeepsItsBlame(t *testing.T) {
 	} {
 		for _, chain := range []string{"pause power_cut", "power_cut kill"} {
 			r := chainWith(chain, "kept")
-			stored := slices.Clone(r.Symptoms)
-			test.store(&stored[0])
-			r.Symptoms = metrics.RestoreSymptoms(r.Symptoms, stored)
+			r.Schema = metrics.Schema
+			stored := r
+			stored.Format = 0
+			stored.Symptoms = slices.Clone(r.Symptoms)
+			test.store(&stored.Symptoms[0])
+			r = r.WithStoredVerdict(stored)
 			s := metrics.Summarize(metrics.CampaignInfo{}, []metrics.Record{r})
 			blames := []bool{s.Failures[0].PowerCut != nil, slices.Contains(s.BrokenGuarantees, "synced")}
 			if slices.Contains(blames, !test.blamesSync) {

@@ -30,9 +30,8 @@ func TestOtherFormatsPassUnchanged(t *testing.T) {
 		``, `null`, `["promises", "fault_window", "question"]`, `{"promises":`, `{"id": "promises", "faults": ["drop_random_acks"]}`,
 		`{"namespace": "question", "fault": "fault_window"}`,
 	} {
-		header, isOld := oldformat.HistoryHeader([]byte(text))
-		for _, got := range [][]byte{oldformat.Document([]byte(text)), oldformat.Record([]byte(text)), header} {
-			if string(got) != text || isOld {
+		for _, kind := range []oldformat.Kind{oldformat.Document, oldformat.Record, oldformat.HistoryHeader} {
+			if got := oldformat.Migrate(kind, []byte(text)); string(got) != text || oldformat.ChunkMigration(got) != nil {
 				t.Errorf("%s became %s", text, got)
 			}
 		}
@@ -45,11 +44,10 @@ func TestDamagedPartsAreLeftToTheReader(t *testing.T) {
 	const parts = `"facts": 1, "config": [], "faults": [1, {"checks": [{}, 2]}], "findings": [null, {"checker": []}], "flags": [{}],
 		"windows": [{"began": "x"}], "rejoins": [{}], "stages": [{"name": {}}]`
 	for _, value := range []string{`null`, `1`, `{"nodes": [null], "effective": []}`} {
-		header, _ := oldformat.HistoryHeader([]byte(`{"question": ` + value + `, ` + parts + `}`))
 		for _, got := range [][]byte{
-			header,
-			oldformat.Record([]byte(`{"fault_window": ` + value + `, ` + parts + `}`)),
-			oldformat.Document([]byte(`{"promises": ` + value + `, ` + parts + `}`)),
+			oldformat.Migrate(oldformat.HistoryHeader, []byte(`{"question": `+value+`, `+parts+`}`)),
+			oldformat.Migrate(oldformat.Record, []byte(`{"fault_window": `+value+`, `+parts+`}`)),
+			oldformat.Migrate(oldformat.Document, []byte(`{"promises": `+value+`, `+parts+`}`)),
 		} {
 			if len(got) == 0 {
 				t.Errorf("with %s, the converted text is empty", value)

@@ -1,6 +1,3 @@
-// Package oldformat converts the JSON that the release b1b88a4 stored into today's format. That release used the same schema names
-// as its successor, so its files are recognized by their keys. Text in any other format passes unchanged, and so do unknown keys:
-// the reader decides about them.
 package oldformat
 
 import (
@@ -12,9 +9,9 @@ import (
 // object is a decoded JSON object. A missing or damaged one is nil, which has no keys.
 type object = map[string]any
 
-// decode returns the object in a text if it has a key that only the old format has. It does not parse other texts, because most are new.
-func decode(text []byte, oldKey string) object {
-	if !bytes.Contains(text, []byte(`"`+oldKey+`"`)) || !json.Valid(text) {
+// decode returns the object in a text that contains a marker, or nil. It does not parse other texts, because most need no change.
+func decode(text []byte, marker string) object {
+	if !bytes.Contains(text, []byte(marker)) || !json.Valid(text) {
 		return nil
 	}
 	var o object
@@ -24,6 +21,16 @@ func decode(text []byte, oldKey string) object {
 		return nil
 	}
 	return o
+}
+
+// edit changes the object in a text that contains a marker.
+func edit(text []byte, marker string, change func(object)) []byte {
+	o := decode(text, marker)
+	if o == nil {
+		return text
+	}
+	change(o)
+	return encode(o)
 }
 
 func encode(value any) []byte {
@@ -39,6 +46,11 @@ func has(o object, key string) bool {
 func child(o object, key string) object {
 	c, _ := o[key].(object)
 	return c
+}
+
+func textOf(o object, key string) string {
+	text, _ := o[key].(string)
+	return text
 }
 
 func list(o object, key string) []any {

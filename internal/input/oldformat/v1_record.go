@@ -8,9 +8,8 @@ import (
 	"chaosctl/internal/input/faultexpr"
 )
 
-// Record converts a line of the file of records.
-func Record(line []byte) []byte {
-	o := decode(line, "fault_window")
+func convertRecord(line []byte) []byte {
+	o := decode(line, `"fault_window"`)
 	if !has(o, "fault_window") || has(o, "fault_windows") {
 		return line
 	}
@@ -57,7 +56,7 @@ func convertRecordWindow(o object) {
 		return
 	}
 	names{"inject_ms": "active_from_ms", "heal_ms": "healed_ms", "asked_ms": "planned_ms", "why": "reason"}.renameKeys(w)
-	spec, _ := o["fault_spec"].(string)
+	spec := textOf(o, "fault_spec")
 	w["fault"], w["killed"] = spec, faultexpr.Read(spec).Kind == "kill_primary_mid_write" && w["effective"] == true
 	w["inject_started_ms"], w["heal_started_ms"] = nil, nil
 	nodes := list(w, "nodes")

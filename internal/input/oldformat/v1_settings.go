@@ -9,9 +9,9 @@ import (
 	"chaosctl/internal/input/faultexpr"
 )
 
-// Document converts the settings or the summary of a campaign.
-func Document(text []byte) []byte {
-	o := decode(text, "promises")
+// convertDocument converts the settings or the summary of a campaign.
+func convertDocument(text []byte) []byte {
+	o := decode(text, `"promises"`)
 	switch {
 	case isSettings(o):
 		convertSettings(o)
@@ -21,12 +21,6 @@ func Document(text []byte) []byte {
 		return text
 	}
 	return encode(o)
-}
-
-// IsOld reports whether Document would convert a text.
-func IsOld(text []byte) bool {
-	o := decode(text, "promises")
-	return isSettings(o) || isSettings(child(o, "config"))
 }
 
 func isSettings(o object) bool { return has(o, "promises") && !has(o, "guarantees") }
@@ -58,7 +52,7 @@ func convertGuarantees(o object) {
 	o["max_recovery"] = 0
 }
 
-// Fault returns the text of the fault that a text meant to b1b88a4.
+// Fault returns the text of the fault that a text meant in format 1.
 func Fault(text string) string {
 	f, err := faultexpr.Parse(strings.Join(strings.Fields(text), ""))
 	if err != nil {

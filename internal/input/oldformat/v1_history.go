@@ -7,11 +7,18 @@ import (
 	"time"
 )
 
-// HistoryHeader converts the first line of a history. If isOld is set, the other lines need HistoryChunk.
-func HistoryHeader(line []byte) (converted []byte, isOld bool) {
-	o := decode(line, "question")
-	if !has(o, "question") || has(o, "expectations") {
-		return line, false
+// decodeV1Header returns nil for the headers of other formats.
+func decodeV1Header(line []byte) object {
+	if o := decode(line, `"question"`); has(o, "question") && !has(o, "expectations") {
+		return o
+	}
+	return nil
+}
+
+func convertHistoryHeader(line []byte) []byte {
+	o := decodeV1Header(line)
+	if o == nil {
+		return line
 	}
 	names{
 		"facts": "info", "question": "expectations", "others": "other_namespaces", "windows": "fault_windows", "panics": "crash_lines",
@@ -42,7 +49,7 @@ func HistoryHeader(line []byte) (converted []byte, isOld bool) {
 		r["started"], r["ready"], r["rejoined"] = stage(o, "restart")["began"], r["at"], r["at"]
 	}
 	names{"rejoins": "restarts"}.renameKeys(o)
-	return encode(o), true
+	return encode(o)
 }
 
 func stage(header object, name string) object {
@@ -73,8 +80,15 @@ func milliseconds(nanoseconds any) any {
 	return json.Number(fmt.Sprintf("%d.%06d", d.Milliseconds(), (d % time.Millisecond).Nanoseconds()))
 }
 
-// HistoryChunk converts a line after the header of an old history.
-func HistoryChunk(line []byte) ([]byte, error) {
+// ChunkMigration returns the migration for the lines after a header, or nil if they need none.
+func ChunkMigration(header []byte) func(line []byte) ([]byte, error) {
+	if decodeV1Header(header) == nil {
+		return nil
+	}
+	return convertChunk
+}
+
+func convertChunk(line []byte) ([]byte, error) {
 	var chunk map[string]json.RawMessage // columns are long, and stay as they are
 	if err := json.Unmarshal(line, &chunk); err != nil {
 		return nil, err
