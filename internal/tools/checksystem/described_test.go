@@ -14,8 +14,10 @@ import (
 	"chaosctl/cluster/custom"
 	"chaosctl/internal/cluster/examplestore"
 	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/campaign"
 	"chaosctl/internal/runner/catalog"
 	"chaosctl/internal/runner/cycle"
+	"chaosctl/internal/sys/child"
 	"chaosctl/internal/tools/checksystem"
 	"chaosctl/metrics"
 	"chaosctl/test/needs"
@@ -25,22 +27,17 @@ import (
 const storeCommand = "example-store"
 
 func TestMain(m *testing.M) {
-	if len(os.Args) > 1 && (os.Args[1] == checksystem.Program || os.Args[1] == storeCommand) {
-		if err := runChild(context.Background()); err != nil {
+	if status, isChild := child.Dispatch(campaign.Programs(catalog.Builtin()), os.Args, os.Stdin, os.Stdout, os.Stderr); isChild {
+		os.Exit(status)
+	}
+	if len(os.Args) > 1 && os.Args[1] == storeCommand {
+		if err := examplestore.Serve(context.Background(), os.Args[2], os.Args[3], strings.Split(os.Args[4], ",")); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(1)
 		}
 		return
 	}
 	goleak.VerifyTestMain(m)
-}
-
-func runChild(ctx context.Context) error {
-	if os.Args[1] == checksystem.Program {
-		extend := func(c runner.Campaign) (runner.Registry, error) { return catalog.Extend(catalog.Builtin(), c) }
-		return checksystem.Serve(extend).Main(ctx, nil, os.Stdin, os.Stdout)
-	}
-	return examplestore.Serve(ctx, os.Args[2], os.Args[3], strings.Split(os.Args[4], ","))
 }
 
 // newTask returns a task for the example store, whose definition the function changes.
