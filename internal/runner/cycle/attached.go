@@ -18,9 +18,7 @@ import (
 // attachment is the state of a cycle on an existing service. It is nil for other services, and inject, healed and beforeRound then check
 // nothing.
 type attachment struct {
-	plan    *plan
-	rec     *recorder
-	nodes   *nodeSet
+	scope
 	cleanup *cleanupStack
 
 	server  attach.Server
@@ -30,15 +28,15 @@ type attachment struct {
 	monitor *attach.Monitor
 }
 
-func newAttachment(p *plan, rec *recorder, nodes *nodeSet, cleanup *cleanupStack) *attachment {
-	server := attach.For(p.Place, p.Server)
+func newAttachment(s scope, cleanup *cleanupStack) *attachment {
+	server := attach.For(s.plan.Place, s.plan.Server)
 	if server == nil {
 		return nil
 	}
 	const suffixLength = 6
 	return &attachment{
-		plan: p, rec: rec, nodes: nodes, cleanup: cleanup, server: server,
-		prefix: server.Attached().Prefix(p.Campaign, p.Settings.Seed.String()),
+		scope: s, cleanup: cleanup, server: server,
+		prefix: server.Attached().Prefix(s.plan.Campaign, s.plan.Settings.Seed.String()),
 		suffix: strings.ToLower(rand.Text()[:suffixLength]),
 	}
 }

@@ -19,9 +19,7 @@ type progress struct {
 // chain runs the rounds of a schedule with bursts. Those that follow each other at once share their clients, so that a fault waits only
 // for a new acknowledgement, and not for the requests that the last one has left hanging.
 type chain struct {
-	plan     *plan
-	rec      *recorder
-	nodes    *nodeSet
+	scope
 	faults   *faultRunner
 	audit    *audit
 	work     *workChecker

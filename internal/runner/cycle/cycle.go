@@ -10,15 +10,20 @@ import (
 	"chaosctl/metrics/history"
 )
 
+// scope holds what nearly every part of a cycle needs.
+type scope struct {
+	plan  *plan
+	rec   *recorder
+	nodes *nodeSet
+}
+
 // cycle is one attempt of one cycle. It orders the stages, and its parts do the work.
 type cycle struct {
-	plan       *plan
+	scope
 	deployment *deployment
 	cleanup    *cleanupStack // of this attempt alone
 	progress   progress
 
-	rec       *recorder
-	nodes     *nodeSet
 	attached  *attachment // nil unless the service runs already
 	logs      *logScanner
 	usage     *usageSampler
@@ -47,45 +52,46 @@ type cycle struct {
 func newCycle(p *plan, d *deployment, past *pastCycles) *cycle {
 	rec := newRecorder(p, &past.behaviours)
 	nodes := &nodeSet{plan: p, rec: rec, past: past, clusterState: &d.nodes}
-	c := &cycle{plan: p, deployment: d, cleanup: &cleanupStack{}, rec: rec, nodes: nodes}
-	c.attached = newAttachment(p, rec, nodes, c.cleanup)
+	s := scope{plan: p, rec: rec, nodes: nodes}
+	c := &cycle{scope: s, deployment: d, cleanup: &cleanupStack{}}
+	c.attached = newAttachment(s, c.cleanup)
 	isAttached := c.attached != nil
-	c.logs = &logScanner{plan: p, rec: rec, nodes: nodes, isAttached: isAttached, logState: &d.logs}
+	c.logs = &logScanner{scope: s, isAttached: isAttached, logState: &d.logs}
 	c.usage = &usageSampler{rec: rec, nodes: nodes}
-	c.inspector = &inspector{plan: p, rec: rec, nodes: nodes, logs: c.logs, isAttached: isAttached, inspectedState: &d.inspected}
-	c.load = newLoadDriver(p, rec, nodes, past)
-	c.observer = &observer{plan: p, rec: rec, nodes: nodes, load: c.load}
+	c.inspector = &inspector{scope: s, logs: c.logs, isAttached: isAttached, inspectedState: &d.inspected}
+	c.load = newLoadDriver(s, past)
+	c.observer = &observer{scope: s, load: c.load}
 	functions := &functionRecorder{rec: rec, nodes: nodes, observer: c.observer}
-	c.profile = &profileRecorder{plan: p, rec: rec, nodes: nodes, functions: functions, profiledState: &d.profiled}
-	c.requests = &requestLog{plan: p, rec: rec, nodes: nodes}
-	c.warmer = &warmer{plan: p, rec: rec, nodes: nodes, load: c.load, observer: c.observer, usage: c.usage, past: past}
+	c.profile = &profileRecorder{scope: s, functions: functions, profiledState: &d.profiled}
+	c.requests = &requestLog{scope: s}
+	c.warmer = &warmer{scope: s, load: c.load, observer: c.observer, usage: c.usage, past: past}
 	duty := &dutyTracker{rec: rec, nodes: nodes, active: map[string]fault.Injection{}}
-	c.liveness = &livenessChecker{plan: p, rec: rec, nodes: nodes, load: c.load, observer: c.observer, duty: duty, past: past, isAttached: isAttached}
-	c.audit = newAudit(p, rec, nodes, c.load)
-	c.work = &workChecker{plan: p, rec: rec, nodes: nodes, load: c.load, duty: duty, liveness: c.liveness, audit: c.audit}
+	c.liveness = &livenessChecker{scope: s, load: c.load, observer: c.observer, duty: duty, past: past, isAttached: isAttached}
+	c.audit = newAudit(s, c.load)
+	c.work = &workChecker{scope: s, load: c.load, duty: duty, liveness: c.liveness, audit: c.audit}
 	c.guard = &restartGuard{plan: p, rec: rec, duty: duty, liveness: c.liveness, work: c.work}
 	c.faults = &faultRunner{
-		plan: p, rec: rec, nodes: nodes, logs: c.logs, attached: c.attached, duty: duty, liveness: c.liveness, cleanup: c.cleanup,
-		guard: c.guard, prepared: d.faults, operator: diskOperator{plan: p, rec: rec, nodes: nodes},
+		scope: s, logs: c.logs, attached: c.attached, duty: duty, liveness: c.liveness, cleanup: c.cleanup,
+		guard: c.guard, prepared: d.faults, operator: diskOperator{scope: s},
 	}
 	database := &databaseObserver{
-		plan: p, rec: rec, nodes: nodes, load: c.load, audit: c.audit, work: c.work, isAttached: isAttached,
+		scope: s, load: c.load, audit: c.audit, work: c.work, isAttached: isAttached,
 		knowledge: &past.effects, cluster: &d.compared,
 	}
 	survey := &surveyor{plan: p, rec: rec, load: c.load, work: c.work, profile: c.profile, database: database}
 	c.chain = &chain{
-		plan: p, rec: rec, nodes: nodes, faults: c.faults, audit: c.audit, work: c.work, guard: c.guard, survey: survey, database: database,
+		scope: s, faults: c.faults, audit: c.audit, work: c.work, guard: c.guard, survey: survey, database: database,
 	}
-	c.restarter = &restarter{plan: p, rec: rec, nodes: nodes, observer: c.observer, cleanup: c.cleanup, past: past}
+	c.restarter = &restarter{scope: s, observer: c.observer, cleanup: c.cleanup, past: past}
 	c.settler = &settler{
-		plan: p, rec: rec, nodes: nodes, load: c.load, observer: c.observer, lasting: &c.faults.lasting, past: past,
+		scope: s, load: c.load, observer: c.observer, lasting: &c.faults.lasting, past: past,
 		liveness: c.liveness, lastPoll: map[pollKey]history.Observation{},
 	}
 	c.leaks = &leakChecker{rec: rec, nodes: nodes, load: c.load, usage: c.usage, settler: c.settler}
-	c.rereader = &rereader{plan: p, rec: rec, nodes: nodes, observer: c.observer, earlierRows: &d.rows}
-	c.drivers = newDriverSet(p, rec, nodes, duty, past)
-	c.finalList = &finalList{plan: p, rec: rec, nodes: nodes, observer: c.observer, past: past}
-	c.killer = &killer{plan: p, rec: rec, nodes: nodes, load: c.load, attached: c.attached, cleanup: c.cleanup}
+	c.rereader = &rereader{scope: s, observer: c.observer, earlierRows: &d.rows}
+	c.drivers = newDriverSet(s, duty, past)
+	c.finalList = &finalList{scope: s, observer: c.observer, past: past}
+	c.killer = &killer{scope: s, load: c.load, attached: c.attached, cleanup: c.cleanup}
 	rec.history.Namespace = c.ownName(rec.history.Namespace)
 	rec.history.EarlierPeaks = d.peaks
 	return c

@@ -30,9 +30,7 @@ type describedApplication interface {
 // databaseObserver compares the changes of an operation that runs alone under a fault with its undisturbed ones. It implements
 // effects.Service.
 type databaseObserver struct {
-	plan       *plan
-	rec        *recorder
-	nodes      *nodeSet
+	scope
 	load       *loadDriver
 	audit      *audit
 	work       *workChecker

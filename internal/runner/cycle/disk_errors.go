@@ -20,9 +20,7 @@ const loadAfterDiskError = 300 * time.Millisecond
 //
 // It does not test whether a node refuses requests. A background task may report the error much later, in the middle of another fault.
 type diskOperator struct {
-	plan  *plan
-	rec   *recorder
-	nodes *nodeSet
+	scope
 }
 
 // due returns the running nodes that need a restart.

@@ -23,9 +23,7 @@ const (
 
 // driverSet runs the drivers of a system during a cycle.
 type driverSet struct {
-	plan   *plan
-	rec    *recorder
-	nodes  *nodeSet
+	scope
 	duty   *dutyTracker
 	past   *pastCycles
 	runner application.DriverRunner // nil if the system cannot have drivers
@@ -34,12 +32,12 @@ type driverSet struct {
 	cancel        context.CancelFunc // ends them; nil before start
 }
 
-func newDriverSet(p *plan, rec *recorder, nodes *nodeSet, duty *dutyTracker, past *pastCycles) *driverSet {
-	runner, _ := p.Server.(application.DriverRunner)
-	if p.Policy.SkipsDrivers {
+func newDriverSet(s scope, duty *dutyTracker, past *pastCycles) *driverSet {
+	runner, _ := s.plan.Server.(application.DriverRunner)
+	if s.plan.Policy.SkipsDrivers {
 		runner = nil
 	}
-	return &driverSet{plan: p, rec: rec, nodes: nodes, duty: duty, past: past, runner: runner, stopRepeating: func() {}}
+	return &driverSet{scope: s, duty: duty, past: past, runner: runner, stopRepeating: func() {}}
 }
 
 func runsDuringLoad(d history.Driver) bool { return !d.Eventually }

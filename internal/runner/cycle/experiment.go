@@ -122,7 +122,7 @@ func (c *cycle) experimentStages(load, settleA stage, recovery []stage) []stage 
 			all = append(all, load, settleA)
 		}
 		if e.readsRealData != nil {
-			reads := &readControl{plan: c.plan, rec: c.rec, nodes: c.nodes, load: c.load, observer: c.observer, isReal: e.readsRealData}
+			reads := &readControl{scope: c.scope, load: c.load, observer: c.observer, isReal: e.readsRealData}
 			all = append(all, stage{name: "kill", run: reads.readWhileDead})
 			return slices.Concat(all, recovery, []stage{{name: history.RecoverStage, run: reads.readAfterReturn}})
 		}

@@ -15,9 +15,7 @@ type preparedFaults map[string][][]scheduledFault
 
 // faultRunner prepares the faults and runs their rounds. It owns the state that the rounds share.
 type faultRunner struct {
-	plan     *plan
-	rec      *recorder
-	nodes    *nodeSet
+	scope
 	logs     *logScanner
 	attached *attachment
 	duty     *dutyTracker
@@ -96,15 +94,15 @@ func (r *faultRunner) runRound(ctx context.Context, index int, load roundLoad) e
 	if load.bursts != nil {
 		load.solo = r.plan.Schedule.Rounds[index].Operation()
 	}
-	windows := &windowRecorder{plan: r.plan, rec: r.rec, nodes: r.nodes, isSolo: load.solo != ""}
+	windows := &windowRecorder{scope: r.scope, isSolo: load.solo != ""}
 	current := &round{
-		plan: r.plan, rec: r.rec, nodes: r.nodes, windows: windows, roundLoad: load,
+		scope: r.scope, windows: windows, roundLoad: load,
 		injector: &injector{
-			plan: r.plan, rec: r.rec, nodes: r.nodes, logs: r.logs, attached: r.attached, leases: &r.leases,
+			scope: r.scope, logs: r.logs, attached: r.attached, leases: &r.leases,
 			roundLoad: load, liveness: r.liveness, faults: faults, isTimed: isTimed, closed: closed,
 		},
 		healer: &healer{
-			plan: r.plan, rec: r.rec, nodes: r.nodes, logs: r.logs, windows: windows, cleanup: r.cleanup, leases: &r.leases,
+			scope: r.scope, logs: r.logs, windows: windows, cleanup: r.cleanup, leases: &r.leases,
 			lasting: &r.lasting, duty: r.duty, roundLoad: load, expired: make(chan struct{}),
 		},
 		guard:      r.guard,

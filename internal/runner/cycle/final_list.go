@@ -19,9 +19,7 @@ const confirmedRows = 32
 
 // finalList compares the last lists of a described service with single reads, as a client would send them.
 type finalList struct {
-	plan     *plan
-	rec      *recorder
-	nodes    *nodeSet
+	scope
 	observer *observer
 	past     *pastCycles
 }

@@ -27,9 +27,7 @@ const (
 
 // healer ends the faults of a round in time, and restarts the nodes of those that have a downtime.
 type healer struct {
-	plan    *plan
-	rec     *recorder
-	nodes   *nodeSet
+	scope
 	logs    *logScanner
 	windows *windowRecorder
 	cleanup *cleanupStack

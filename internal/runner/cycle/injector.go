@@ -14,9 +14,7 @@ import (
 
 // injector finds free nodes for the faults of a round, and injects each while requests are in flight.
 type injector struct {
-	plan     *plan
-	rec      *recorder
-	nodes    *nodeSet
+	scope
 	logs     *logScanner
 	attached *attachment
 	leases   *leases.Table

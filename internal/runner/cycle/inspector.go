@@ -23,9 +23,7 @@ type inspectedState struct {
 
 // inspector collects the evidence that clients cannot see: the assertions inside the nodes, and their files.
 type inspector struct {
-	plan       *plan
-	rec        *recorder
-	nodes      *nodeSet
+	scope
 	logs       *logScanner
 	isAttached bool
 

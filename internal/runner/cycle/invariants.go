@@ -48,9 +48,7 @@ const (
 
 // audit evaluates the invariants of a system during a cycle.
 type audit struct {
-	plan    *plan
-	rec     *recorder
-	nodes   *nodeSet
+	scope
 	auditor Auditor // nil if the system has no invariants
 	backlog *workBacklog
 
@@ -62,9 +60,9 @@ type audit struct {
 	finalFrom, allowance, probeTime time.Duration
 }
 
-func newAudit(p *plan, rec *recorder, nodes *nodeSet, load *loadDriver) *audit {
-	auditor, _ := p.Server.(Auditor)
-	return &audit{plan: p, rec: rec, nodes: nodes, auditor: auditor, backlog: newWorkBacklog(p, load)}
+func newAudit(s scope, load *loadDriver) *audit {
+	auditor, _ := s.plan.Server.(Auditor)
+	return &audit{scope: s, auditor: auditor, backlog: newWorkBacklog(s.plan, load)}
 }
 
 // evaluateFunc evaluates one invariant at one node, and records the result.

@@ -23,9 +23,7 @@ import (
 // killer kills the nodes of an Experiment. In the control for losses, it also takes their newest data, by restoring an earlier copy of
 // their folders. Its fault windows do not mention that loss. So the checkers cannot excuse it, and must report it if they can see it.
 type killer struct {
-	plan     *plan
-	rec      *recorder
-	nodes    *nodeSet
+	scope
 	load     *loadDriver
 	attached *attachment
 	cleanup  *cleanupStack

@@ -26,9 +26,7 @@ const slowWork = 200 * time.Millisecond
 
 // livenessChecker connects the liveness checks to a cycle. Without probes, as in the replay of an early release, it does nothing.
 type livenessChecker struct {
-	plan       *plan
-	rec        *recorder
-	nodes      *nodeSet
+	scope
 	load       *loadDriver
 	observer   *observer
 	duty       *dutyTracker

@@ -18,10 +18,8 @@ import (
 
 // loadDriver owns the workload and its clients, and records their operations.
 type loadDriver struct {
-	plan  *plan
-	rec   *recorder
-	nodes *nodeSet
-	past  *pastCycles
+	scope
+	past *pastCycles
 
 	workload load.Workload // zero before createWorkload
 	clients  *clients.Load // nil before createClients
@@ -30,10 +28,10 @@ type loadDriver struct {
 	stopBackground func() // also records the operations
 }
 
-func newLoadDriver(p *plan, rec *recorder, nodes *nodeSet, past *pastCycles) *loadDriver {
+func newLoadDriver(s scope, past *pastCycles) *loadDriver {
 	return &loadDriver{
-		plan: p, rec: rec, nodes: nodes, past: past, stopBackground: func() {},
-		routing: clients.Routing{Nodes: p.Settings.Nodes, IsStated: p.System.Traits().Routed},
+		scope: s, past: past, stopBackground: func() {},
+		routing: clients.Routing{Nodes: s.plan.Settings.Nodes, IsStated: s.plan.System.Routed},
 	}
 }
 

@@ -34,9 +34,7 @@ type logState struct {
 
 // logScanner finds crashes, damage and full disks in the logs of the nodes, and bounds the time of each such line.
 type logScanner struct {
-	plan       *plan
-	rec        *recorder
-	nodes      *nodeSet
+	scope
 	isAttached bool
 
 	*logState

@@ -20,10 +20,8 @@ const readTimeout = 10 * time.Second
 
 // observer reads nodes in full. It is safe for concurrent use.
 type observer struct {
-	plan  *plan
-	rec   *recorder
-	nodes *nodeSet
-	load  *loadDriver
+	scope
+	load *loadDriver
 
 	// followsLeader is set if followers may refuse to list their rows. The leader is then read in their place.
 	followsLeader atomic.Bool

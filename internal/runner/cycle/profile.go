@@ -19,9 +19,7 @@ type profiledState struct {
 
 // profileRecorder records the profile of the service, in the cycles for which the search asks.
 type profileRecorder struct {
-	plan      *plan
-	rec       *recorder
-	nodes     *nodeSet
+	scope
 	functions *functionRecorder
 
 	*profiledState

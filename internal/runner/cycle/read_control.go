@@ -22,9 +22,7 @@ import (
 //
 // The checkers of rows and queues compare every change, so those workloads need only the first test.
 type readControl struct {
-	plan     *plan
-	rec      *recorder
-	nodes    *nodeSet
+	scope
 	load     *loadDriver
 	observer *observer
 

@@ -15,9 +15,7 @@ import (
 
 // requestLog keeps the requests between the roles of a cycle, so that a failure can be traced to one of them.
 type requestLog struct {
-	plan  *plan
-	rec   *recorder
-	nodes *nodeSet
+	scope
 
 	proxy     *proxy.Proxy // nil if the cluster has none
 	logged    []proxy.Logged

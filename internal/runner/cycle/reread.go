@@ -37,9 +37,7 @@ type earlierRows struct {
 
 // rereader checks that a cluster still has the rows of its earlier cycles.
 type rereader struct {
-	plan     *plan
-	rec      *recorder
-	nodes    *nodeSet
+	scope
 	observer *observer
 
 	*earlierRows

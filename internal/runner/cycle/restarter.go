@@ -17,9 +17,7 @@ import (
 
 // restarter brings back the nodes that are down after a round.
 type restarter struct {
-	plan     *plan
-	rec      *recorder
-	nodes    *nodeSet
+	scope
 	observer *observer
 	cleanup  *cleanupStack
 	past     *pastCycles

@@ -46,9 +46,7 @@ func (l roundLoad) awaitIdle(ctx context.Context, since time.Duration) {
 
 // round decides when each of its faults begins, beside a part of the load. Each fault has its own goroutine.
 type round struct {
-	plan     *plan
-	rec      *recorder
-	nodes    *nodeSet
+	scope
 	windows  *windowRecorder
 	injector *injector
 	healer   *healer

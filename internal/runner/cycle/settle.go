@@ -21,9 +21,7 @@ const stallTimeout = 2 * time.Second
 
 // settler waits until the nodes agree, and records how their contents change meanwhile.
 type settler struct {
-	plan     *plan
-	rec      *recorder
-	nodes    *nodeSet
+	scope
 	load     *loadDriver
 	observer *observer
 	liveness *livenessChecker

@@ -29,9 +29,7 @@ const (
 
 // warmer proves that the service works before the load begins, and finds the nodes that accept changes.
 type warmer struct {
-	plan     *plan
-	rec      *recorder
-	nodes    *nodeSet
+	scope
 	load     *loadDriver
 	observer *observer
 	usage    *usageSampler

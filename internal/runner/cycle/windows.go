@@ -17,9 +17,7 @@ import (
 
 // windowRecorder writes the fault windows of the history, also for faults that could not be injected.
 type windowRecorder struct {
-	plan  *plan
-	rec   *recorder
-	nodes *nodeSet
+	scope
 
 	isSolo bool // one operation runs alone in its round
 }

@@ -22,9 +22,7 @@ const minWorkPause = 20 * time.Millisecond
 // Such an invariant is guaranteed only after the load. "No job waits" may never hold while jobs arrive, and "no order is half done" needs
 // the retries of the clients. So the clients pause, and the limit counts from their last response.
 type workChecker struct {
-	plan     *plan
-	rec      *recorder
-	nodes    *nodeSet
+	scope
 	load     *loadDriver
 	duty     *dutyTracker
 	liveness *livenessChecker
