@@ -17,9 +17,8 @@ show_names = echo '$(1)'; echo ' ' $(2) | fmt -w 100
 
 ##@ Build
 
-# The tag removes the document generator of urfave/cli, which would slow down each start by 0.4 ms. Tests use the same flags where
-# they can, also in test/gobuild, so that Go compiles each package once.
-BUILD_FLAGS := -trimpath -tags urfave_cli_no_docs
+# Tests use the same flags where they can, also in test/gobuild, so that Go compiles each package once.
+BUILD_FLAGS := -trimpath
 
 .PHONY: build
 build: ## build static binaries of chaosctl and ai-memory in bin/

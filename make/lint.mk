@@ -4,7 +4,7 @@
 .PHONY: lint
 lint: export CGO_ENABLED := 0
 lint: export GOGC := 300
-lint: export GOFLAGS := -trimpath -tags=urfave_cli_no_docs
+lint: export GOFLAGS := -trimpath
 lint: lint-scripts $(GOLANGCI_LINT) ## check formatting and run the linters, which include go vet
 	@unformatted="$$(git ls-files --cached --others --exclude-standard '*.go' | xargs gofmt -l)"; \
 	if [ -n "$$unformatted" ]; then echo "not formatted with gofmt: $$unformatted"; exit 1; fi

@@ -17,20 +17,20 @@ func TestManualPage(t *testing.T) {
 		t.Fatalf("%+v", got)
 	}
 	for _, want := range []string{
-		`.TH "AI\-MEMORY" "1" "" "ai\-memory 0.6.0" "User Commands"`,
-		`.SH "NAME"`, `.SH "SYNOPSIS"`, `.SH "OPTIONS"`, `.SH "COMMANDS"`, `.SH "ENVIRONMENT"`, `.SH "FILES"`, `.SH "EXIT STATUS"`,
-		`.SS "store"`, `.SS "archive purge"`, `.SS "agents register"`, `.SS "pending approve ID"`, `.SS "completions SHELL"`,
-		".TP\n.B \"\\-\\-title, \\-T TITLE\"\n", ".TP\n.B \"\\-\\-min\\-count N\"\nSkip groups of less than N memories. Default: 3.\n",
-		"\nPATH of the database file, or postgres:// URL. Default: ai\\-memory.db. Environment: AI_MEMORY_DB.\n", ".B \"AI_MEMORY_NO_CONFIG\"\n",
+		`.TH AI-MEMORY 1 "" "ai-memory 0.6.0" "User Commands"`,
+		".SH NAME\n", ".SH SYNOPSIS\n", ".SH OPTIONS\n", ".SH COMMANDS\n", ".SH ENVIRONMENT\n", ".SH FILES\n", ".SH EXIT STATUS\n",
+		".SS store\n", ".SS archive purge\n", ".SS agents register\n", ".SS pending approve ID\n", ".SS completions SHELL\n",
+		".TP\n\\fB--title, -T TITLE\\fR\n", ".TP\n\\fB--min-count N\\fR\nSkip groups of less than N memories. Default: 3.\n",
+		"\nPATH of the database file, or postgres:// URL. Default: ai-memory.db. Environment: AI_MEMORY_DB.\n", "\\fBAI_MEMORY_NO_CONFIG\\fR\n",
 	} {
 		if !strings.Contains(got.out, want) {
 			t.Errorf("%q is missing", want)
 		}
 	}
-	known := regexp.MustCompile(`^\.(TH|SH|SS|TP|B|PP|nf|fi|sp)( |$)`)
+	known := regexp.MustCompile(`^\.(nh|TH|SH|SS|TP|PP|EX|EE)( |$)`)
 	for line := range strings.Lines(got.out) {
 		line = strings.TrimSuffix(line, "\n")
-		if strings.HasPrefix(line, ".") && !known.MatchString(line) || strings.HasPrefix(line, "'") || line == "" {
+		if strings.HasPrefix(line, ".") && !known.MatchString(line) || strings.HasPrefix(line, "'") {
 			t.Errorf("line %q", line)
 		}
 	}

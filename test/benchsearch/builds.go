@@ -51,7 +51,7 @@ func buildCommit(commit, program string) error {
 	for _, words := range [][]string{
 		{"git", "archive", "--output", archive, commit},
 		{"tar", "-xf", archive, "-C", dir},
-		{"go", "build", "-C", dir, "-trimpath", "-tags", "urfave_cli_no_docs", "-o", program, "./cmd/chaosctl"},
+		{"go", "build", "-C", dir, "-trimpath", "-o", program, "./cmd/chaosctl"},
 	} {
 		if err := runTool(words...); err != nil {
 			return err

@@ -61,7 +61,7 @@ func TestInstallAndUninstall(t *testing.T) {
 func wantManual(t *testing.T, program, folder string) {
 	t.Helper()
 	help := runQuietly(t, program, "--help") + runQuietly(t, program, "man")
-	pages := regexp.MustCompile(`docs/[\w/-]+\.md`).FindAllString(strings.ReplaceAll(help, `\-`, "-"), -1)
+	pages := regexp.MustCompile(`docs/[\w/-]+\.md`).FindAllString(help, -1)
 	if len(pages) < 5 {
 		t.Errorf("the help names only the pages %v", pages)
 	}

@@ -55,7 +55,7 @@ go mod init example.com/mine
 echo 'replace chaosctl => ../chaosctl' >>go.mod
 go get chaosctl@v0.0.0
 go mod tidy
-go test -trimpath -tags urfave_cli_no_docs -vet=off -ldflags=-w -count 1 -v`
+go test -trimpath -vet=off -ldflags=-w -count 1 -v`
 	cmd := exec.CommandContext(t.Context(), "sh", "-c", script, "sh", checkout, program("ai-memory"), outsideTest)
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), "CGO_ENABLED=0", fmt.Sprintf("PATH=%s:%s", path, os.Getenv("PATH")))
 	out, err := cmd.CombinedOutput()

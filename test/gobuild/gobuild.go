@@ -17,7 +17,7 @@ func Programs(ctx context.Context, dir string, packages ...string) error {
 
 // ProgramsOf is like Programs, for the module that contains the folder source.
 func ProgramsOf(ctx context.Context, source, dir string, packages ...string) error {
-	flags := []string{"build", "-trimpath", "-tags", "urfave_cli_no_docs", "-ldflags=-w", "-o", dir + string(filepath.Separator)}
+	flags := []string{"build", "-trimpath", "-ldflags=-w", "-o", dir + string(filepath.Separator)}
 	cmd := exec.CommandContext(ctx, "go", append(flags, packages...)...)
 	cmd.Dir = source
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")

@@ -1,8 +1,10 @@
 package appdoc
 
 import (
+	"fmt"
 	"strings"
 
+	"github.com/cpuguy83/go-md2man/v2/md2man"
 	"github.com/urfave/cli/v2"
 )
 
@@ -15,86 +17,39 @@ type Section struct {
 // Item is a name and its explanation.
 type Item struct{ Name, Text string }
 
-// ManualPage returns the manual page of a program in roff with the macros of man(7). The sections follow those about options
-// and commands.
+// ManualPage returns the manual page of a program in roff. The sections follow those about options and commands. It uses the
+// converter of App.ToMan, whose own template omits the arguments and descriptions of commands, and the variables of flags.
 func ManualPage(app *cli.App, version string, sections ...Section) string {
-	p := &roffWriter{}
-	p.macro("TH", strings.ToUpper(app.Name), "1", "", app.Name+" "+version, "User Commands")
-	p.macro("SH", "NAME")
-	p.text(app.Name + " - " + app.Usage)
-	p.macro("SH", "SYNOPSIS")
-	p.macro("B", app.Name)
-	p.text("[OPTIONS] COMMAND [ARGUMENTS]")
-	p.macro("SH", "OPTIONS")
-	p.text("Options may stand before or after the command. All words after -- are arguments.")
-	p.flags(DescribeGlobalFlags(app))
-	p.macro("SH", "COMMANDS")
-	p.commands("", app.Commands)
+	page := fmt.Sprintf("# %s 1 \"\" \"%s %s\" \"User Commands\"\n\n", strings.ToUpper(app.Name), app.Name, version)
+	page += "# NAME\n\n" + app.Name + " - " + app.Usage + "\n\n"
+	page += "# SYNOPSIS\n\n**" + app.Name + "** " + escapeMarkdown("[OPTIONS] COMMAND [ARGUMENTS]") + "\n\n"
+	page += "# OPTIONS\n\nOptions may stand before or after the command. All words after -- are arguments.\n\n"
+	page += flagList(DescribeGlobalFlags(app))
+	page += "# COMMANDS\n\n" + commandList("", app.Commands)
 	for _, section := range sections {
-		p.macro("SH", section.Title)
+		page += "# " + section.Title + "\n\n"
 		for _, item := range section.Items {
-			p.item(item.Name, item.Text)
+			page += definition(item.Name, item.Text)
 		}
 	}
-	return p.String()
+	return string(md2man.Render([]byte(page)))
 }
 
-type roffWriter struct{ strings.Builder }
-
-func (p *roffWriter) macro(name string, args ...string) {
-	p.WriteString("." + name)
-	for _, arg := range args {
-		p.WriteString(` "` + strings.ReplaceAll(escapeRoff(arg), `"`, `\(dq`) + `"`)
-	}
-	p.WriteString("\n")
-}
-
-func (p *roffWriter) text(text string) {
-	text = escapeRoff(text)
-	if strings.HasPrefix(text, ".") || strings.HasPrefix(text, `\(aq`) {
-		text = `\&` + text
-	}
-	p.WriteString(text + "\n")
-}
-
-// preformatted writes a text with its line breaks and indentation.
-func (p *roffWriter) preformatted(text string) {
-	if text == "" {
-		return
-	}
-	p.macro("PP")
-	p.macro("nf")
-	for line := range strings.SplitSeq(text, "\n") {
-		if line == "" {
-			p.macro("sp")
-		} else {
-			p.text(line)
-		}
-	}
-	p.macro("fi")
-}
-
-// item writes a name and the paragraph that explains it.
-func (p *roffWriter) item(name, text string) {
-	p.WriteString(".TP\n")
-	p.macro("B", name)
-	p.text(sentence(text))
-}
-
-func (p *roffWriter) commands(parent string, commands []*cli.Command) {
+func commandList(parent string, commands []*cli.Command) (list string) {
 	for _, command := range commands {
 		if command.Hidden {
 			continue
 		}
-		p.macro("SS", strings.TrimSpace(parent+command.Name+" "+command.ArgsUsage))
-		p.text(sentence(command.Usage))
-		p.preformatted(command.Description)
-		p.flags(DescribeFlags(command.Flags))
-		p.commands(command.Name+" ", command.Subcommands)
+		list += "### " + escapeMarkdown(parent+command.Name+" "+command.ArgsUsage) + "\n\n" + sentence(command.Usage) + "\n\n"
+		if command.Description != "" {
+			list += "```\n" + command.Description + "\n```\n\n"
+		}
+		list += flagList(DescribeFlags(command.Flags)) + commandList(command.Name+" ", command.Subcommands)
 	}
+	return list
 }
 
-func (p *roffWriter) flags(flags []FlagInfo) {
+func flagList(flags []FlagInfo) (list string) {
 	for _, f := range flags {
 		text := f.Usage
 		if f.Default != "" {
@@ -103,13 +58,16 @@ func (p *roffWriter) flags(flags []FlagInfo) {
 		if f.Variable != "" {
 			text += ". Environment: " + f.Variable
 		}
-		p.item(strings.TrimSpace(strings.Join(f.Names, ", ")+" "+f.Value), text)
+		list += definition(strings.TrimSpace(strings.Join(f.Names, ", ")+" "+f.Value), text)
 	}
+	return list
 }
 
-// sentence capitalizes an ASCII letter at the start of a text and adds a full stop.
-func sentence(text string) string { return strings.ToUpper(text[:1]) + text[1:] + "." }
+func definition(name, text string) string { return "`" + name + "`\n: " + sentence(text) + "\n\n" }
 
-func escapeRoff(text string) string {
-	return strings.NewReplacer(`\`, `\e`, "-", `\-`, "'", `\(aq`, "`", `\(ga`, "^", `\(ha`, "~", `\(ti`, "\n", " ").Replace(text)
+// sentence capitalizes an ASCII letter at the start of a text and adds a full stop.
+func sentence(text string) string { return escapeMarkdown(strings.ToUpper(text[:1]) + text[1:] + ".") }
+
+func escapeMarkdown(text string) string {
+	return strings.NewReplacer(`\`, `\\`, "`", "\\`", "*", `\*`, "[", `\[`, "<", `\<`, "\n", " ").Replace(text)
 }
