@@ -6,12 +6,11 @@ import (
 	"errors"
 	"io"
 	"os"
-	"sync"
 
 	"github.com/urfave/cli/v2"
 	"golang.org/x/term"
-
-	"chaosctl/internal/input/textfile"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 const shellPrompt = "memory> "
@@ -78,8 +77,9 @@ func (r *lineReader) readPlain(in io.Reader, out io.Writer) func() (string, erro
 		_, _ = io.WriteString(out, shellPrompt)
 		return func() {}
 	}
-	buffered := sync.OnceValue(func() *bufio.Reader { return bufio.NewReader(textfile.NewReader(in)) })
-	return func() (string, error) { return readLine(buffered()) }
+	// runLine refuses an invalid line. With textfile, that line would end the shell.
+	buffered := bufio.NewReader(transform.NewReader(in, unicode.BOMOverride(transform.Nop)))
+	return func() (string, error) { return readLine(buffered) }
 }
 
 // readTerminal sets the terminal to raw mode only while it waits for a line, so that Ctrl-C interrupts commands.

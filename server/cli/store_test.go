@@ -60,9 +60,10 @@ func TestStoreFromStdin(t *testing.T) {
 		"longer than read":  {"x" + strings.Repeat("é", 1<<20), 1, "Error: content exceeds max size of 65536 bytes"},
 		"invalid UTF-8":     {"caf\xe9", 1, "Error: standard input: line 1: the byte 0xE9 is not valid UTF-8; save the file as UTF-8"},
 		"incomplete letter": {"caf\xc3", 1, "Error: standard input: line 1: the byte 0xC3 is not valid UTF-8; save the file as UTF-8"},
-		"NUL":               {"a\x00b", 1, "Error: standard input: line 1: the byte 0x00 (NUL) is not text; save the file as UTF-8"},
-		"carriage return":   {"a\rb", 1, "Error: content contains invalid characters"},
-		"CRLF":              {"a\r\nb", 0, ""},
+		"NUL": {"a\x00b", 1, "Error: standard input: line 1: the byte 0x00 (NUL) is not text: " +
+			"this may be UTF-16 without a byte-order mark, or UTF-32; save the file as UTF-8"},
+		"carriage return": {"a\rb", 1, "Error: content contains invalid characters"},
+		"CRLF":            {"a\r\nb", 0, ""},
 	} {
 		got := d.runWithInput(t, test.stdin, "store", "-n", "n", "-T", name, "-c", "-", "--json")
 		line, _, _ := strings.Cut(got.err, "\n")
