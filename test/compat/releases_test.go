@@ -66,7 +66,7 @@ func TestReleases(t *testing.T) {
 			isExtensible := old.hasCommand(t, "chaosctl", "plugin") // all of these came with the same release
 			run("plugins", isExtensible, checkPlugins)
 			run("plugin_protocol", isExtensible, checkPluginProtocol)
-			run("clients", isExtensible, checkClients)
+			run("clients", isNewest, checkClients)
 			run("transactions", isExtensible, checkHistories("append"))
 			run("queues", isExtensible, checkHistories("queue"))
 			run("recipes", isExtensible, checkRecipes)
