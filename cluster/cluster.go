@@ -31,12 +31,7 @@ type Cluster struct {
 
 // New returns a cluster whose nodes are not started. It creates LogDir; the caller removes it and
 // the data directories.
-func New(system System, runtime Runtime, configs []NodeConfig, options Options) (*Cluster, error) {
-	return NewFor(system, runtime, configs, options)
-}
-
-// NewFor is New for a server of any workload family.
-func NewFor(system Server, runtime Runtime, configs []NodeConfig, options Options) (*Cluster, error) {
+func New(system Server, runtime Runtime, configs []NodeConfig, options Options) (*Cluster, error) {
 	if len(configs) == 0 {
 		return nil, errors.New("create a cluster: it needs at least one node")
 	}

@@ -50,7 +50,7 @@ func (h *fakeHost) Start(context.Context, int, *exec.Cmd) error {
 func TestRunsOfARemoteNode(t *testing.T) {
 	t.Parallel()
 	host := &fakeHost{}
-	c, err := cluster.NewFor(host, host, []cluster.NodeConfig{{Dir: t.TempDir()}}, cluster.Options{})
+	c, err := cluster.New(host, host, []cluster.NodeConfig{{Dir: t.TempDir()}}, cluster.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -66,7 +66,7 @@ func (slowInit) Setup(context.Context, cluster.NodeConfig, cluster.RunFunc) erro
 func TestExitBeforeAnotherNodeIsLaunched(t *testing.T) {
 	t.Parallel()
 	s := &scripted{script: "exit 3", units: []lifecycle.Unit{{}, {}}}
-	c, err := cluster.NewFor(slowInit{s}, s, []cluster.NodeConfig{{Dir: t.TempDir()}, {Index: 1, Dir: t.TempDir()}}, cluster.Options{})
+	c, err := cluster.New(slowInit{s}, s, []cluster.NodeConfig{{Dir: t.TempDir()}, {Index: 1, Dir: t.TempDir()}}, cluster.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

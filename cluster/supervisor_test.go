@@ -38,7 +38,7 @@ func (s *scripted) PlanCluster([]cluster.NodeConfig) (lifecycle.Plan, error) {
 func (s *scripted) SetControls(_ int, controls lifecycle.Controls) { s.controls = controls }
 
 func (s *scripted) create(t *testing.T, dir string) (*cluster.Cluster, *cluster.Node) {
-	c, err := cluster.NewFor(s, s, []cluster.NodeConfig{{Dir: dir}}, cluster.Options{})
+	c, err := cluster.New(s, s, []cluster.NodeConfig{{Dir: dir}}, cluster.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -187,24 +187,6 @@ func HasOnlyKnownFailures(r Record) bool {
 	return len(symptoms) > 0
 }
 
-// KnownTriggers has an entry for each kind of fault that had an effect in a cycle. It is true if that may have caused a known failure.
-func KnownTriggers(r Record) map[string]bool {
-	triggers := map[string]bool{}
-	for _, w := range effectsBefore(r, Symptom{}) {
-		triggers[kindOf(w.Fault)] = false
-	}
-	for _, s := range r.Failures() {
-		k, isKnown := knownAs(r, s)
-		for _, w := range effectsBefore(r, s) {
-			isNeeded := len(k.Faults) == 0 || len(intersection(k.Faults, KindsIn(w.Fault))) > 0
-			if isKnown && isNeeded {
-				triggers[kindOf(w.Fault)] = true
-			}
-		}
-	}
-	return triggers
-}
-
 // effectsBefore returns the faults that can have caused a symptom.
 func effectsBefore(r Record, s Symptom) []history.FaultWindow {
 	return slices.DeleteFunc(slices.Clone(r.FaultWindows), func(w history.FaultWindow) bool {

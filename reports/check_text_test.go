@@ -55,7 +55,7 @@ func TestControlCharactersAreNotPrinted(t *testing.T) {
 	if err := reports.PrintSummary(&summaryText, summary(unchanged), style); err != nil {
 		t.Fatal(err)
 	}
-	if err := reports.PrintFailure(&failureText, summary(failing), style); err != nil {
+	if err := reports.PrintSummary(&failureText, summary(failing), style); err != nil {
 		t.Fatal(err)
 	}
 	for _, text := range []string{summaryText.String(), failureText.String()} {

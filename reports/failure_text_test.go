@@ -27,13 +27,13 @@ func TestAllFormatsShowOneFailureByItsTitle(t *testing.T) {
 	s := metrics.Summarize(metrics.CampaignInfo{}, records)
 	s.Failures[0].Reproducer = "my bug.yaml"
 	style := reports.Style{Dir: "x", Reproduce: "chaosctl replay x --cycle 1"}
-	var verbose, mail, junit, markdown strings.Builder
-	err := errors.Join(reports.PrintSummary(&verbose, s, style), reports.PrintFailure(&mail, s, style),
+	var verbose, junit, markdown strings.Builder
+	err := errors.Join(reports.PrintSummary(&verbose, s, style),
 		reports.WriteJUnit(&junit, s), reports.WriteMarkdown(&markdown, s, style, reports.MaxMarkdown))
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, got := range []string{printResult(t, s, style), verbose.String(), mail.String(), junit.String(), markdown.String()} {
+	for _, got := range []string{printResult(t, s, style), verbose.String(), junit.String(), markdown.String()} {
 		for text, isWanted := range map[string]bool{
 			"A node crashes: ": true, "in 2 of 2 cycles": true, "consequences: crash": true, "chaosctl replay 'my bug.yaml'": true,
 			"replay x": false, "partition: 1 of": false, "the healthy member": false, "\x1b": false,

@@ -51,20 +51,6 @@ func PrintSummary(w io.Writer, s metrics.Summary, style Style) error {
 	return err
 }
 
-// PrintFailure prints only the verdict, the reasons for it and where to look next, for mails from
-// cron.
-func PrintFailure(w io.Writer, s metrics.Summary, style Style) error {
-	var out bytes.Buffer
-	p := printer{&out, style}
-	p.verdict(s)
-	printFailures(p, s)
-	p.reasons(s)
-	p.storedRuns()
-	p.nextSteps(s)
-	_, err := w.Write(out.Bytes())
-	return err
-}
-
 // printable replaces control characters, because a text may come from the system under test.
 func printable(text string) string {
 	return strings.Map(func(r rune) rune {
@@ -125,17 +111,6 @@ func (p printer) gaps(s metrics.Summary) {
 		if missing := f.Planned - f.TotalCycles; missing > 0 {
 			p.line("  %s %s: %d of %d cycles have no record", sign, printable(f.Fault), missing, f.Planned)
 		}
-	}
-}
-
-// reasons prints why the verdict is not a pass, apart from its failures.
-func (p printer) reasons(s metrics.Summary) {
-	reasons := reasonsBesideFailures(s)
-	if len(reasons) > 0 {
-		p.line("\nREASONS")
-	}
-	for _, reason := range reasons {
-		p.line("  %s", printable(reason))
 	}
 }
 

@@ -39,20 +39,12 @@ func TestPrintSummary(t *testing.T) {
 	}
 }
 
-func TestPrintFailure(t *testing.T) {
-	var out bytes.Buffer
-	if err := reports.PrintFailure(&out, summary(failing), reports.Style{Dir: "runs/v0-r1"}); err != nil {
-		t.Fatal(err)
-	}
-	golden(t, "failure.txt", out.Bytes())
-}
-
 // Cycles that passed have no logs, also if they were too slow for a gate.
 func TestPrintMissedGate(t *testing.T) {
 	s := summary(unchanged)
 	s.Verdict = metrics.Fail
 	var out bytes.Buffer
-	if err := reports.PrintFailure(&out, s, reports.Style{Dir: "runs/v0-r1"}); err != nil {
+	if err := reports.PrintSummary(&out, s, reports.Style{Dir: "runs/v0-r1"}); err != nil {
 		t.Fatal(err)
 	}
 	if text := out.String(); !strings.Contains(text, "Records    ") || strings.Contains(text, "Logs") {
@@ -106,7 +98,6 @@ func TestWriteErrorsAreReported(t *testing.T) {
 	s := summary(failing)
 	for name, err := range map[string]error{
 		"summary": reports.PrintSummary(failingWriter{}, s, reports.Style{}),
-		"failure": reports.PrintFailure(failingWriter{}, s, reports.Style{}),
 		"table":   reports.PrintTable(failingWriter{}, []string{"A"}, nil),
 	} {
 		if !errors.Is(err, errFull) {

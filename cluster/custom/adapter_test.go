@@ -12,7 +12,9 @@ import (
 
 	"go.uber.org/goleak"
 
+	"chaosctl/cluster"
 	"chaosctl/cluster/custom"
+	"chaosctl/cluster/system"
 	"chaosctl/internal/cluster/examplestore"
 	"chaosctl/test/systemtest"
 )
@@ -55,8 +57,12 @@ func TestExamples(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				systemtest.Replicates(t, d.Open(10*time.Second), 2)
+				systemtest.Replicates(t, adapterOf(d, 10*time.Second), 2)
 			})
 		}
 	}
+}
+
+func adapterOf(d *custom.Definition, timeout time.Duration) cluster.System {
+	return d.Kind().Open(system.Options{Timeout: timeout}).(cluster.System)
 }

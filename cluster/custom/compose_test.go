@@ -43,7 +43,7 @@ func TestComposeServicesFormOneStore(t *testing.T) {
 	}
 	k := d.Kind()
 	h := history.History{Roles: k.Roles, Expectations: history.Expectations{Nodes: 3, Quorum: 2}}
-	if k.Port(0) != 2 || k.Roles[0].Restarts || cluster.Dependencies(d.Open(0), 0) != nil || !h.MustServe([]int{1}) || h.MustServe([]int{0, 1}) {
+	if k.Port(0) != 2 || k.Roles[0].Restarts || cluster.Dependencies(adapterOf(d, 0), 0) != nil || !h.MustServe([]int{1}) || h.MustServe([]int{0, 1}) {
 		t.Errorf("want equal members that can spare one: %+v", k.Roles)
 	}
 	for name, isValid := range map[string]bool{"etcd-1": true, "node1": true, "primary": true, "My.db": true, "all": false, "1": false, "a+b": false} {
@@ -66,11 +66,11 @@ func TestComposeIsStoredWithoutSecrets(t *testing.T) {
 	if d, err = d.WithImages(map[string]string{"app": "/app"}).With(set); err != nil {
 		t.Fatal(err)
 	}
-	cmd := d.Open(0).Command(cluster.NodeConfig{Dir: t.TempDir(), Addresses: []string{"a", "b", "c", "d"}})
+	cmd := adapterOf(d, 0).Command(cluster.NodeConfig{Dir: t.TempDir(), Addresses: []string{"a", "b", "c", "d"}})
 	if !strings.Contains(strings.Join(cmd.Env, " "), "A=swordfish7{{") {
 		t.Errorf("%v, %v", cmd.Env, cmd.Err)
 	}
-	if got := cluster.Dependencies(d.Open(0), 1); !slices.Equal(got, []int{2}) {
+	if got := cluster.Dependencies(adapterOf(d, 0), 1); !slices.Equal(got, []int{2}) {
 		t.Errorf("web depends on %v, want the database of its job", got)
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"chaosctl/cluster"
 	"chaosctl/cluster/custom/internal/request"
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
@@ -147,11 +146,6 @@ const defaultPort = 8080
 
 // Kind returns the described service for a registry.
 func (d *Definition) Kind() system.Kind { return kindOf(d) }
-
-// Open returns an adapter for the service. The timeout limits the wait for the answer to a change.
-func (d *Definition) Open(timeout time.Duration) cluster.System {
-	return withCapabilities(newAdapter(compile(d), timeout))
-}
 
 // FaultKinds returns the described faults for a registry. Names that are taken are mistakes.
 func (d *Definition) FaultKinds(taken []string) ([]fault.Kind, error) {

@@ -62,7 +62,7 @@ func TestRolesStartAfterTheirDependencies(t *testing.T) {
 		for i, name := range []string{"node0", "node1", "node2", "node3"} {
 			configs = append(configs, cluster.NodeConfig{Index: i, Addresses: addresses, Dir: filepath.Join(dir, name)})
 		}
-		c, err := cluster.New(d.Open(time.Minute), plainRuntime{}, configs, cluster.Options{})
+		c, err := cluster.New(adapterOf(d, time.Minute), plainRuntime{}, configs, cluster.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}

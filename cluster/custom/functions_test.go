@@ -37,7 +37,7 @@ func TestFunctionsOfGo(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got := d.Open(0).Command(cluster.NodeConfig{Addresses: []string{"127.0.0.1"}, Dir: t.TempDir()}).Args[1:]
+	got := adapterOf(d, 0).Command(cluster.NodeConfig{Addresses: []string{"127.0.0.1"}, Dir: t.TempDir()}).Args[1:]
 	if want := []string{"&lt;", `\u003D`, "a+b", "007*node0"}; !slices.Equal(got, want) {
 		t.Errorf("arguments %q, want %q", got, want)
 	}

@@ -62,7 +62,7 @@ func TestInitRunsAgainOnlyOnAnEmptiedFolder(t *testing.T) {
 			}
 			dir := t.TempDir()
 			config := cluster.NodeConfig{Addresses: []string{"127.0.0.1"}, Dir: filepath.Join(dir, "node0")}
-			c, err := cluster.New(d.Open(time.Minute), plainRuntime{}, []cluster.NodeConfig{config}, cluster.Options{})
+			c, err := cluster.New(adapterOf(d, time.Minute), plainRuntime{}, []cluster.NodeConfig{config}, cluster.Options{})
 			if err != nil {
 				t.Fatal(err)
 			}

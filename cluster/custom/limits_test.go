@@ -119,7 +119,7 @@ func TestScriptThatCannotStart(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if cmd := d.Open(0).Command(cluster.NodeConfig{Addresses: []string{"127.0.0.1"}, Dir: t.TempDir()}); !strings.Contains(fmt.Sprint(cmd.Err), want) {
+		if cmd := adapterOf(d, 0).Command(cluster.NodeConfig{Addresses: []string{"127.0.0.1"}, Dir: t.TempDir()}); !strings.Contains(fmt.Sprint(cmd.Err), want) {
 			t.Errorf("%q: error %v, want %q", script, cmd.Err, want)
 		}
 	}

@@ -29,7 +29,7 @@ func openWithTimeout(t *testing.T, definition, address string, timeout time.Dura
 	if err != nil {
 		t.Fatal(err)
 	}
-	system := d.Open(timeout)
+	system := adapterOf(d, timeout)
 	if s, ok := system.(interface{ CloseIdle() }); ok {
 		t.Cleanup(s.CloseIdle)
 	}

@@ -42,7 +42,7 @@ func TestLogOfCommands(t *testing.T) {
 	if _, validate := openSchema(t); err != nil || validate(describedLog) != nil {
 		t.Fatal(err, validate(describedLog))
 	}
-	log, node := d.Open(time.Minute).(cluster.Log), cluster.NodeConfig{Addresses: []string{"127.0.0.1"}}
+	log, node := adapterOf(d, time.Minute).(cluster.Log), cluster.NodeConfig{Addresses: []string{"127.0.0.1"}}
 	offset, r := log.Produce(t.Context(), node, "q", 1, "m", nil)
 	if committed := log.NewConsumer("q", "g").Commit(t.Context(), node, 1, offset); committed.Outcome != cluster.Acknowledged {
 		t.Errorf("got offset %d, %+v and %+v", offset, r, committed)

@@ -35,7 +35,7 @@ func TestRolesHaveTheirOwnCommands(t *testing.T) {
 		t.Errorf("roles %v, want %v", got, want)
 	}
 	for node, want := range []string{"echo web 0 b:8080 c:6379 node2 9000", "echo web 1 a:8080 c:6379 node2 9000", "echo 2 c:6379 a,b"} {
-		cmd := d.Open(time.Second).Command(cluster.NodeConfig{Index: node, Addresses: []string{"a", "b", "c"}, Dir: t.TempDir()})
+		cmd := adapterOf(d, time.Second).Command(cluster.NodeConfig{Index: node, Addresses: []string{"a", "b", "c"}, Dir: t.TempDir()})
 		if got := strings.Join(cmd.Args, " "); cmd.Err != nil || got != want {
 			t.Errorf("node %d runs %q, %v, want %q", node, got, cmd.Err, want)
 		}

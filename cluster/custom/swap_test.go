@@ -28,7 +28,7 @@ func TestSwapByCommand(t *testing.T) {
 		"lost":  {Outcome: cluster.Unknown, Code: 6},
 	} {
 		node := cluster.NodeConfig{Addresses: []string{"127.0.0.1"}}
-		if got := d.Open(time.Minute).(cluster.Swapper).Swap(t.Context(), node, cluster.Swap{ID: "k", Expected: expected}); got != want {
+		if got := adapterOf(d, time.Minute).(cluster.Swapper).Swap(t.Context(), node, cluster.Swap{ID: "k", Expected: expected}); got != want {
 			t.Errorf("%s: got %+v, want %+v", expected, got, want)
 		}
 	}

@@ -21,9 +21,9 @@ import (
 // ready for use.
 type Shared struct {
 	pool    *simdisk.Pool
-	disks   map[int]*Disk       // by node
-	filters map[int]*DiskFilter // by node
-	values  map[any]any         // of Once
+	disks   map[int]*Disk          // by node
+	filters map[int]*callhook.Node // by node
+	values  map[any]any            // of Once
 }
 
 // Once returns the result of build, which it calls once per cluster and key. A cluster may be prepared for hundreds of faults, which
@@ -85,10 +85,10 @@ func (s *Shared) PowerCuts(node int) int {
 	return 0
 }
 
-// FailingRules returns how many rules with an error the DiskFilter of a node has been given.
+// FailingRules returns how many rules with an error the filter of a node has been given.
 func (s *Shared) FailingRules(node int) int {
 	if f := s.filters[node]; f != nil {
-		return f.hook.FailingRules()
+		return f.FailingRules()
 	}
 	return 0
 }

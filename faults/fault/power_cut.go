@@ -142,14 +142,6 @@ func (d *Disk) Remount(ctx context.Context, n Node) error {
 	return errors.Join(thawErr, err)
 }
 
-// Unsynced returns what the last Remount has taken from the disk.
-func (d *Disk) Unsynced() []history.UnsyncedFile {
-	if outcome := d.remounted.Load(); outcome != nil {
-		return outcome.Unsynced
-	}
-	return nil
-}
-
 // AddEvidence adds the facts, the lost files and the limit of the last Remount to a window.
 func (d *Disk) AddEvidence(w *history.FaultWindow) {
 	if outcome := d.remounted.Load(); outcome != nil {

@@ -117,11 +117,6 @@ func (h *History) GoneNodes() []int {
 	return gone
 }
 
-// DiskFailed reports whether a fault made the disk of a node return errors.
-func (h *History) DiskFailed(node int) bool {
-	return slices.ContainsFunc(h.FaultWindows, func(w FaultWindow) bool { return w.DiskFailed && slices.Contains(w.Nodes, node) })
-}
-
 // MayExit reports whether a node may end by itself at a time, because it was starved or its disk returned errors. Many databases do that
 // deliberately, because the result of a failed write is unknown. A restart after the heal ends this permission, unless the node's files
 // are damaged. The harness restarts such a node; the verdict ends the excuse sooner. ReliesOnRestartUntil gives a further reason.

@@ -25,30 +25,6 @@ func (h *History) Planned() int {
 	return n
 }
 
-// ReturnedAfter returns when a node could reach the others again after its process had ended, or Unbounded.
-func (h *History) ReturnedAfter(e Exit) time.Duration {
-	if h.CorruptedAt(e.Node) <= e.At && h.isLostToCorruption(e.Node) {
-		return Unbounded
-	}
-	for _, r := range h.Restarts {
-		if r.Node == e.Node && r.Started >= e.At && r.Rejoined != Never {
-			return r.Rejoined
-		}
-	}
-	return Unbounded
-}
-
-// DownAt returns the nodes whose process had ended at a time, and that had not returned yet.
-func (h *History) DownAt(at time.Duration) []int {
-	var down []int
-	for _, e := range h.Exits {
-		if e.At <= at && at < h.ReturnedAfter(e) && !slices.Contains(down, e.Node) {
-			down = append(down, e.Node)
-		}
-	}
-	return down
-}
-
 // UndisturbedFrom returns the last moment up to a time at which a fault was healed or a node returned, or 0.
 func (h *History) UndisturbedFrom(until time.Duration) time.Duration {
 	last := time.Duration(0)

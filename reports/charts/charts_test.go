@@ -91,7 +91,12 @@ func TestOutage(t *testing.T) {
 			t.Parallel()
 			h := outage()
 			test.change(h)
-			if got, known := charts.Outage(h); got != test.want || known != test.known {
+			longest := metrics.LongestOutage(h)
+			got, known := time.Duration(0), longest != nil
+			if known {
+				got = time.Duration(longest.MS * float64(ms))
+			}
+			if got != test.want || known != test.known {
 				t.Errorf("outage %v, %v, want %v, %v", got, known, test.want, test.known)
 			}
 		})

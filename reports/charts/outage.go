@@ -78,9 +78,3 @@ func (o outage) describe() string {
 	}
 	return "Writes were acknowledged throughout: the longest gap was " + length + ", and " + FormatDuration(o.before) + " before the fault."
 }
-
-// Outage returns the length of metrics.LongestOutage. It returns false if the cycle has none.
-func Outage(h *history.History) (time.Duration, bool) {
-	o, ok := findOutage(h, nil)
-	return o.length, ok
-}

@@ -69,7 +69,7 @@ func (p *pastSite) open(checkers []check.Checker, dirs []string, name string) (*
 		p.dir = dir
 	}
 	if content := identify(dirs); content != p.content {
-		if _, err := site.BuildWith(checkers, p.dir, dirs); err != nil {
+		if _, err := site.Build(checkers, p.dir, dirs); err != nil {
 			p.content = ""
 			return nil, err
 		}

@@ -46,7 +46,7 @@ func TestUnreadableFile(t *testing.T) {
 			if err := os.MkdirAll(replacement, 0o755); err != nil {
 				t.Fatal(err)
 			}
-			result, err := site.Build(out, []string{dir, example})
+			result, err := site.Build(nil, out, []string{dir, example})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -65,11 +65,11 @@ func TestUnreadableFile(t *testing.T) {
 func TestErrorKeepsTheEarlierSite(t *testing.T) {
 	t.Parallel()
 	out := t.TempDir()
-	if _, err := site.Build(out, []string{example}); err != nil {
+	if _, err := site.Build(nil, out, []string{example}); err != nil {
 		t.Fatal(err)
 	}
 	want := readFiles(t, out)
-	if _, err := site.Build(out, []string{example, gate(t, map[string]string{"SHA256SUMS/x": "a file"})}); err == nil {
+	if _, err := site.Build(nil, out, []string{example, gate(t, map[string]string{"SHA256SUMS/x": "a file"})}); err == nil {
 		t.Fatal("there is no error")
 	}
 	if diff := cmp.Diff(want, readFiles(t, out)); diff != "" {

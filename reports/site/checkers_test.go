@@ -93,7 +93,7 @@ func (c ownCampaign) outputs(t *testing.T, checkers []check.Checker, want metric
 	results, err := live.Results()
 	must(t, err)
 	out := t.TempDir()
-	_, err = site.BuildWith(checkers, out, []string{c.dir})
+	_, err = site.Build(checkers, out, []string{c.dir})
 	must(t, err)
 	pages := readFiles(t, out)
 	pages["live.html"] = string(results)

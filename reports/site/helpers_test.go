@@ -23,7 +23,7 @@ const example = "../testdata/example"
 func build(t *testing.T, sources ...string) map[string]string {
 	t.Helper()
 	out := t.TempDir()
-	if _, err := site.Build(out, sources); err != nil {
+	if _, err := site.Build(nil, out, sources); err != nil {
 		t.Fatal(err)
 	}
 	return readFiles(t, out)

@@ -32,7 +32,7 @@ func TestPagesOfLongCampaignsAreSmall(t *testing.T) {
 func BenchmarkLongCampaign(b *testing.B) {
 	dir, out := writeLongCampaign(b, 10_000), b.TempDir()
 	for b.Loop() {
-		if _, err := site.Build(out, []string{dir}); err != nil {
+		if _, err := site.Build(nil, out, []string{dir}); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -21,7 +21,7 @@ func TestResultComesFirstAndNamesEachFailureOnce(t *testing.T) {
 	summary := strings.Replace(readFiles(t, c.dir)[reports.SummaryFile], `"config": {`, `"config": {"set": {"token": "made-up-4711"},`, 1)
 	must(t, os.WriteFile(filepath.Join(c.dir, reports.SummaryFile), []byte(summary), 0o644))
 	out := t.TempDir()
-	_, err := site.BuildWith(c.checkers, out, []string{c.dir})
+	_, err := site.Build(c.checkers, out, []string{c.dir})
 	must(t, err)
 	files := readFiles(t, out)
 	for path, text := range files {
@@ -53,7 +53,7 @@ func TestATitleStaysTextAndHasNoPartOfACredential(t *testing.T) {
 	summary := strings.Replace(readFiles(t, c.dir)[reports.SummaryFile], `"config": {`, `"config": {"set": {"token": "sesame!4711"},`, 1)
 	must(t, os.WriteFile(filepath.Join(c.dir, reports.SummaryFile), []byte(summary), 0o644))
 	out := t.TempDir()
-	_, err := site.BuildWith(c.checkers, out, []string{c.dir})
+	_, err := site.Build(c.checkers, out, []string{c.dir})
 	must(t, err)
 	files := readFiles(t, out)
 	for path, text := range files {

@@ -37,10 +37,8 @@ const nextSite = ".next"
 
 // Build writes a site about campaigns to a folder, and replaces the site that is there if there is no error. Each source is the folder of
 // a campaign, or a folder of such folders. Equal sources give equal bytes.
-func Build(out string, sources []string) (Result, error) { return BuildWith(nil, out, sources) }
-
-// BuildWith is Build with the checkers of this program; nil means check.All(). A campaign that names another one cannot pass.
-func BuildWith(checkers []check.Checker, out string, sources []string) (Result, error) {
+// The checkers are those of this program; nil means check.All(). A campaign that names another one cannot pass.
+func Build(checkers []check.Checker, out string, sources []string) (Result, error) {
 	dirs, err := findCampaigns(sources)
 	if err != nil {
 		return Result{}, err

@@ -71,7 +71,7 @@ func TestRebuildGivesEqualBytes(t *testing.T) {
 	out := t.TempDir()
 	var sites []map[string]string
 	for range 2 {
-		if _, err := site.Build(out, []string{example}); err != nil {
+		if _, err := site.Build(nil, out, []string{example}); err != nil {
 			t.Fatal(err)
 		}
 		sites = append(sites, readFiles(t, out))
@@ -108,7 +108,7 @@ func TestSiteWithinTheCampaign(t *testing.T) {
 	t.Parallel()
 	dir := writeFiles(t, "example", readFiles(t, example))
 	for range 2 {
-		if _, err := site.Build(filepath.Join(dir, "site"), []string{dir}); err != nil {
+		if _, err := site.Build(nil, filepath.Join(dir, "site"), []string{dir}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -122,7 +122,7 @@ func TestSiteWithinTheCampaign(t *testing.T) {
 func TestBuildKeepsOtherFolders(t *testing.T) {
 	t.Parallel()
 	out := writeFiles(t, "home", map[string]string{"letter.txt": "mine", "runs/old.txt": "mine too"})
-	if _, err := site.Build(out, []string{example}); err == nil || !strings.Contains(err.Error(), "has other files") {
+	if _, err := site.Build(nil, out, []string{example}); err == nil || !strings.Contains(err.Error(), "has other files") {
 		t.Errorf("error %v, want one about other files", err)
 	}
 	if files := readFiles(t, out); len(files) != 2 {
@@ -132,7 +132,7 @@ func TestBuildKeepsOtherFolders(t *testing.T) {
 
 func TestBuildRefusesFoldersWithoutCampaign(t *testing.T) {
 	t.Parallel()
-	if _, err := site.Build(t.TempDir(), []string{t.TempDir()}); err == nil || !strings.Contains(err.Error(), "has no campaign") {
+	if _, err := site.Build(nil, t.TempDir(), []string{t.TempDir()}); err == nil || !strings.Contains(err.Error(), "has no campaign") {
 		t.Errorf("error %v, want one about a missing campaign", err)
 	}
 }

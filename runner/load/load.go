@@ -69,16 +69,13 @@ type Workload struct {
 	// harness selects their node. Without this function, Begin gets those calls too, with an index of Env.Operations or more.
 	Probe func(Call) Request
 
-	// Liveness returns what the service must serve in one liveness check. It is called as Begin is. Without it, the check uses Probe,
-	// Recheck and IDs.
+	// Liveness returns what the service must serve in one liveness check. It is called as Begin is. Without it, the check uses Probe
+	// and Recheck.
 	Liveness func(Check) Checklist
 
 	// Recheck returns a new request of the same kind as an operation, for the same key if that is safe, or else false. It tests
 	// whether the service has recovered from a failure. Without a key, it chooses an existing one. The harness selects the node.
 	Recheck func(like history.Operation) (Request, bool)
-
-	// IDs lists the kinds of requests that each node must serve again after a fault. Recheck gets an operation with each ID.
-	IDs []string
 
 	// IsRead reports whether a planned operation only reads. With it, faults wait for changes and not for operations.
 	IsRead func(index int) bool

@@ -23,7 +23,7 @@ func (w Workload) start(env load.Env) (load.Workload, error) {
 		return load.Workload{}, errors.New("the system stores no rows")
 	}
 	o := Options{
-		Workload: w.Name, Writes: env.Operations, Clients: env.Clients, Nodes: len(env.Nodes), Sharded: env.Sharded,
+		Workload: w.Name, Writes: env.Operations, Clients: env.Clients, Sharded: env.Sharded,
 		Namespace: env.Namespace, KeyPrefix: fmt.Sprintf("c%d", env.Cycle), Tag: env.Seed, Rand: env.Rand,
 	}
 	if store, ok := system.(cluster.FieldStore); ok {

@@ -149,6 +149,3 @@ func hashRow(value string, fields map[string]string) string {
 	all[cluster.ValueField] = value
 	return history.HashFields(all)
 }
-
-// HashRow returns the hash under which the history has a row.
-func HashRow(r cluster.Row) string { return hashRow(r.Value, r.Fields) }

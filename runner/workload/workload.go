@@ -50,7 +50,6 @@ type Options struct {
 	Workload  string // empty for the default
 	Writes    int    // number of operations
 	Clients   int    // operations are dealt to the clients in turn
-	Nodes     int
 	Namespace string
 	KeyPrefix string     // of every key
 	Tag       string     // part of every value

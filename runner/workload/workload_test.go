@@ -22,7 +22,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 func plan(t *testing.T, name string, writes, clients int) Plan {
 	t.Helper()
 	p, err := NewPlan(Options{
-		Workload: name, Writes: writes, Clients: clients, Nodes: 3, Namespace: "ns", KeyPrefix: "c1", Tag: "seed",
+		Workload: name, Writes: writes, Clients: clients, Namespace: "ns", KeyPrefix: "c1", Tag: "seed",
 		Rand: rand.New(rand.NewPCG(1, 2)),
 	})
 	if err != nil {

@@ -145,7 +145,7 @@ func (f filtered) Prepare(ctx context.Context, s fault.Setup) (_ fault.Injector,
 			continue
 		}
 		for _, call := range f.rule.Needs() {
-			s.DiskFilter(node, fault.DiskOperation(call))
+			s.FilterCall(node, call)
 		}
 	}
 	return f, nil

@@ -12,6 +12,9 @@ import (
 	"chaosctl/internal/sys/filecall"
 )
 
+// fsyncOperation is the value of the parameter operation for filecall.Sync.
+const fsyncOperation = "fsync"
+
 // maxOperations bounds the number of operations in parameters.
 const maxOperations = 100_000
 
@@ -46,7 +49,7 @@ func (o outcome) params() []fault.Param {
 	numbers := fmt.Sprint("a number from 1 to ", maxOperations)
 	params := []fault.Param{targetNodesParam("any", "the node whose disk is affected")}
 	if o.hasOperation() {
-		params = append(params, fault.Param{Name: "operation", Default: string(fault.Fsync), Range: "fsync, write or read", Help: "the operation that is affected"})
+		params = append(params, fault.Param{Name: "operation", Default: fsyncOperation, Range: "fsync, write or read", Help: "the operation that is affected"})
 	}
 	if o.errno == 0 {
 		params = append(params, fault.DurationParam("delay", "50ms", "how long each operation waits"))
@@ -91,14 +94,14 @@ func (o outcome) readRule(p *fault.Params, at place.Place) diskcalls.Rule {
 
 func (o outcome) readCalls(p *fault.Params, isShort bool) []string {
 	p.OmitDefault("call")
-	operation := string(fault.Fsync)
+	operation := fsyncOperation
 	if o.hasOperation() {
-		operation = p.Choice("operation", string(fault.Fsync), string(fault.Write), string(fault.Read))
+		operation = p.Choice("operation", fsyncOperation, filecall.Write, filecall.Read)
 	}
 	if p.Text("call") != autoCall || isShort {
 		p.OmitDefault("operation") // it would name another call
 	}
-	isDefault := operation == string(fault.Fsync)
+	isDefault := operation == fsyncOperation
 	calls := []string{operation}
 	switch named := p.Text("call"); {
 	case named != autoCall:

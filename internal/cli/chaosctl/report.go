@@ -51,7 +51,7 @@ func (env Env) report(c *cli.Context) error {
 		debug.SetGCPercent(reportGCPercent)
 		debug.SetMemoryLimit(reportMemory)
 	}
-	result, err := site.BuildWith(env.Registry.Checkers, c.String(flagOut), c.Args().Slice())
+	result, err := site.Build(env.Registry.Checkers, c.String(flagOut), c.Args().Slice())
 	if errors.Is(err, site.ErrOtherFiles) || errors.Is(err, site.ErrNoCampaign) || errors.Is(err, fs.ErrNotExist) {
 		return usageError("%v", err)
 	}

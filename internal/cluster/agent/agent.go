@@ -65,13 +65,12 @@ type (
 
 // Info describes the host of an agent.
 type Info struct {
-	Identity     journal.Host // equal for two names of one host
-	Architecture string       // as Go names it
-	Kernel       string       // as uname -r prints it
-	IsRoot       bool
-	Addresses    []netip.Addr // of its interfaces
-	Executable   string       // the agent's own
-	WorkDir      string       // for files that end with the session
+	Identity   journal.Host // equal for two names of one host
+	Kernel     string       // as uname -r prints it
+	IsRoot     bool
+	Addresses  []netip.Addr // of its interfaces
+	Executable string       // the agent's own
+	WorkDir    string       // for files that end with the session
 }
 
 // IsThisHost reports whether the agent shares the network of the caller.

@@ -13,7 +13,6 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
-	"runtime"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -159,7 +158,7 @@ func (s *server) begin(_ context.Context, given settings) (info Info, err error)
 	var name unix.Utsname
 	_ = unix.Uname(&name) // it fails only for an invalid pointer
 	info = Info{
-		Identity: s.journal.Host, Architecture: runtime.GOARCH, Kernel: unix.ByteSliceToString(name.Release[:]), IsRoot: os.Geteuid() == 0,
+		Identity: s.journal.Host, Kernel: unix.ByteSliceToString(name.Release[:]), IsRoot: os.Geteuid() == 0,
 		WorkDir: s.workDir(), Addresses: addresses(),
 	}
 	info.Executable, err = os.Executable()

@@ -41,7 +41,7 @@ func (l *hostLab) NewCluster(server cluster.Server, configs []cluster.NodeConfig
 		configs[i].Remote = true
 	}
 	nodes := make(hostRuntime, len(configs))
-	members, err := cluster.NewFor(server, nodes, configs, cluster.Options{LogDir: logDir})
+	members, err := cluster.New(server, nodes, configs, cluster.Options{LogDir: logDir})
 	if err != nil {
 		return nil, err
 	}

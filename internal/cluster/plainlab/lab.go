@@ -144,7 +144,7 @@ func (l *plainLab) NewCluster(server cluster.Server, configs []cluster.NodeConfi
 			runtime.WrapCommand(i, func(*exec.Cmd) error { return private.prepareFolder(configs[i].Dir) })
 		}
 	}
-	nodes, err := cluster.NewFor(server, runtime, l.network.adopt(configs), cluster.Options{LogDir: logDir})
+	nodes, err := cluster.New(server, runtime, l.network.adopt(configs), cluster.Options{LogDir: logDir})
 	if err != nil {
 		return nil, err
 	}

@@ -113,7 +113,7 @@ func (l sandboxLab) NewCluster(server cluster.Server, configs []cluster.NodeConf
 	}
 	runtime := NewRuntime(machine, max(len(configs), len(aliases)))
 	runtime.silencer = l.network.Traffic().Silencer()
-	nodes, err := cluster.NewFor(server, runtime, configs, cluster.Options{LogDir: logDir})
+	nodes, err := cluster.New(server, runtime, configs, cluster.Options{LogDir: logDir})
 	if err != nil {
 		return nil, err
 	}

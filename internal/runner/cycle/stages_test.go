@@ -72,7 +72,17 @@ func TestLostNodeIsNotRestarted(t *testing.T) {
 	simulate(t, "rolling_restart then lose_nodes", func(t *testing.T, f *fixture) {
 		o := f.run()
 		o.want(metrics.Pass)
-		if gone, down := o.h.GoneNodes(), o.h.DownAt(o.h.Stages[len(o.h.Stages)-1].Began); len(gone) != 1 || !slices.Equal(gone, down) {
+		end := o.h.Stages[len(o.h.Stages)-1].Began
+		var down []int
+		for _, e := range o.h.Exits {
+			isReturn := func(r history.Restart) bool {
+				return r.Node == e.Node && r.Started >= e.At && r.Rejoined != history.Never && r.Rejoined <= end
+			}
+			if e.At <= end && !slices.ContainsFunc(o.h.Restarts, isReturn) {
+				down = append(down, e.Node)
+			}
+		}
+		if gone := o.h.GoneNodes(); len(gone) != 1 || !slices.Equal(gone, down) {
 			t.Errorf("the nodes %v are lost, but %v are down at the end", gone, down)
 		}
 	})

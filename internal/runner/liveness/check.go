@@ -68,9 +68,6 @@ func (c *check) checklist() (list load.Checklist) {
 		return defaultChecklist(c.config, c.view)
 	}
 	c.config.Clients.Locked(func() { list = c.config.Workload.Liveness(c.view) })
-	if len(c.config.Workload.IDs) > 0 { // a user has extended a built-in workload
-		list.Steps = append(list.Steps, defaultChecklist(c.config, c.view).Steps...)
-	}
 	return list
 }
 

@@ -110,23 +110,20 @@ func defaultChecklist(c *Config, view load.Check) load.Checklist {
 	}
 	var kinds []history.Operation
 	for _, op := range c.Clients.Ended(0) {
-		if kind := kindOf(c.Workload, op); op.Outcome == history.OK && !slices.Contains(kinds, kind) {
+		if kind := kindOf(op); op.Outcome == history.OK && !slices.Contains(kinds, kind) {
 			kinds = append(kinds, kind)
 			list.Steps = append(list.Steps, recheckStep(c, view, kind))
 		}
 	}
 	list.Retry = func(failed history.Operation) (load.Step, bool) {
-		return recheckStep(c, view, failed), slices.Contains(kinds, kindOf(c.Workload, failed))
+		return recheckStep(c, view, failed), slices.Contains(kinds, kindOf(failed))
 	}
 	return list
 }
 
 // kindOf returns the part of an operation that selects its kind of request.
-func kindOf(w load.Workload, op history.Operation) history.Operation {
+func kindOf(op history.Operation) history.Operation {
 	kind := history.Operation{Kind: op.Kind}
-	if slices.Contains(w.IDs, op.ID) {
-		kind.ID = op.ID
-	}
 	if op.Expected != "" {
 		kind.Expected = "any"
 	}
@@ -152,5 +149,5 @@ func recheckStep(c *Config, view load.Check, like history.Operation) load.Step {
 			return r, ok
 		})
 	}
-	return load.Step{Operation: cmp.Or(kindOf(c.Workload, like).ID, like.Kind.String()), Key: like.Key, Try: try, MayMiss: true, IsProven: true}
+	return load.Step{Operation: like.Kind.String(), Key: like.Key, Try: try, MayMiss: true, IsProven: true}
 }

@@ -186,12 +186,12 @@ func lostOnModel(t *testing.T, steps []string) map[string]map[fact]bool {
 	must(t, n.Record(func() time.Duration { return 0 }))
 	n.runThreads(steps)
 	before := factsOf(t, n.dir)
-	recording := n.EndRecording()
+	recording := n.Recorded()
 	if loss := n.cut(durable.Cut{}); len(loss.Kept) > 0 || recording.Gap != "" {
 		t.Errorf("%q are unexplained, and the gap is %q", loss.Kept, recording.Gap)
 	}
 	live := lostFacts(before, factsOf(t, n.dir))
-	_, err := recording.Load(n.dir, len(recording.Flushes)-1, durable.Cut{})
+	_, err := recording.LoadAt(n.dir, recording.Flushes[len(recording.Flushes)-1], durable.Cut{})
 	must(t, err)
 	return map[string]map[fact]bool{"the model": live, "the recording": lostFacts(before, factsOf(t, n.dir))}
 }

@@ -278,7 +278,7 @@ func TestSyncedDataSurvivesInTheModel(t *testing.T) {
 			n.runUnseen(installed)
 			must(t, n.Record(func() time.Duration { return 0 }))
 			n.runThreads(p.steps()...)
-			recording := n.EndRecording()
+			recording := n.Recorded()
 			if recording.Gap != "" {
 				t.Fatal(recording.Gap)
 			}
@@ -290,7 +290,7 @@ func TestSyncedDataSurvivesInTheModel(t *testing.T) {
 				losses++
 			}
 			for _, state := range states {
-				_, err := recording.Load(n.dir, len(recording.Flushes)-1, durable.Cut{State: state, TearsAppends: true, Seed: uint64(seed)})
+				_, err := recording.LoadAt(n.dir, recording.Flushes[len(recording.Flushes)-1], durable.Cut{State: state, TearsAppends: true, Seed: uint64(seed)})
 				must(t, err)
 				p.check(t, fmt.Sprint("recorded state ", state), n.dir)
 			}

@@ -74,14 +74,14 @@ func TestCutsFollowTheRules(t *testing.T) {
 				n.runUnseen(r.installed)
 				must(t, n.Record(func() time.Duration { return 0 }))
 				n.run(r.script)
-				recording := n.EndRecording()
+				recording := n.Recorded()
 				if kept := n.cut(durable.Cut{State: state}).Kept; len(kept) > 0 {
 					t.Errorf("state %d: %q are unexplained", state, kept)
 				}
 				if got := describe(t, n.dir); got != want {
 					t.Errorf("state %d: got %q, want %q", state, got, want)
 				}
-				_, err := recording.Load(n.dir, len(recording.Flushes)-1, durable.Cut{State: state})
+				_, err := recording.LoadAt(n.dir, recording.Flushes[len(recording.Flushes)-1], durable.Cut{State: state})
 				if got := describe(t, n.dir); got != want || err != nil || recording.Gap != "" {
 					t.Errorf("recorded state %d: got %q, %v, %q, want %q", state, got, err, recording.Gap, want)
 				}
@@ -98,11 +98,11 @@ func TestOverwritesCanSurviveWithoutTheNewLength(t *testing.T) {
 		n.runUnseen("append a 123")
 		must(t, n.Record(func() time.Duration { return 0 }))
 		n.run(script)
-		recording := n.EndRecording()
+		recording := n.Recorded()
 		last := len(recording.Flushes) - 1
 		got := ""
 		if slices.Contains(recording.Flushes[last].States, durable.WithOverwrites) {
-			_, err := recording.Load(n.dir, last, durable.Cut{State: durable.WithOverwrites})
+			_, err := recording.LoadAt(n.dir, recording.Flushes[last], durable.Cut{State: durable.WithOverwrites})
 			must(t, err)
 			got = describe(t, n.dir)
 		}
@@ -143,7 +143,7 @@ func TestRecordingNamesItsGap(t *testing.T) {
 	must(t, n.Record(func() time.Duration { return 0 }))
 	n.run("append a 2; sync a")
 	n.runUnseen("write b 0 x")
-	if gap := n.EndRecording().Gap; !strings.HasSuffix(gap, "has changed b") {
+	if gap := n.Recorded().Gap; !strings.HasSuffix(gap, "has changed b") {
 		t.Errorf("got %q", gap)
 	}
 }
@@ -248,11 +248,11 @@ func TestRecordingHasTheStatesBeforeEachSync(t *testing.T) {
 	n.runUnseen("append log 1; append length 1")
 	must(t, n.Record(func() time.Duration { return 0 }))
 	n.run("append log 2; write length 0 2; sync log; sync length; dsync length 0 3")
-	recording := n.EndRecording()
+	recording := n.Recorded()
 	var got []string
 	for i, flush := range recording.Flushes {
 		for _, state := range slices.DeleteFunc(flush.States, func(s durable.State) bool { return s == durable.Torn }) {
-			_, err := recording.Load(n.dir, i, durable.Cut{State: state})
+			_, err := recording.LoadAt(n.dir, recording.Flushes[i], durable.Cut{State: state})
 			must(t, err)
 			got = append(got, describe(t, n.dir))
 		}
@@ -267,11 +267,11 @@ func TestForeignRecordingStaysInTheDirectory(t *testing.T) {
 	n := newNode(t)
 	must(t, n.Record(func() time.Duration { return 0 }))
 	n.run("append a 1; sync a")
-	recording := n.EndRecording()
+	recording := n.Recorded()
 	for i := range recording.Events {
 		recording.Events[i].Name = "../a"
 	}
-	if _, err := recording.Load(n.dir, 1, durable.Cut{}); err == nil {
+	if _, err := recording.LoadAt(n.dir, recording.Flushes[1], durable.Cut{}); err == nil {
 		t.Error("a name outside of the directory is accepted")
 	}
 }
@@ -340,11 +340,11 @@ func TestConcurrentSyncedAppendsSurvive(t *testing.T) {
 	withCall := slices.Repeat([]string{"append log 3000*y", "datasync log"}, 20)
 	n.runThreads(withFlag, withFlag, withFlag, withCall)
 	want := describe(t, n.dir)
-	recording := n.EndRecording()
+	recording := n.Recorded()
 	if loss := n.cut(durable.Cut{}); describe(t, n.dir) != want || len(loss.Kept) > 0 {
 		t.Errorf("got %+v", loss)
 	}
-	if loss, err := recording.Load(n.dir, len(recording.Flushes)-1, durable.Cut{}); describe(t, n.dir) != want || recording.Gap != "" {
+	if loss, err := recording.LoadAt(n.dir, recording.Flushes[len(recording.Flushes)-1], durable.Cut{}); describe(t, n.dir) != want || recording.Gap != "" {
 		t.Errorf("recorded: got %+v, %v, %q", loss, err, recording.Gap)
 	}
 }

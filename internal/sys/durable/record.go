@@ -67,15 +67,6 @@ func (m *Model) Mark(thread int) Flush {
 	return Flush{}
 }
 
-// EndRecording returns the result of Recorded, and records no more.
-func (m *Model) EndRecording() Recording {
-	recorded := m.Recorded()
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.stopRecording()
-	return recorded
-}
-
 // Recorded returns the recording as if it ended now. The node must be down, so that the files can be compared with it.
 func (m *Model) Recorded() Recording {
 	m.mu.Lock()

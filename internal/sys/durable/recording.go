@@ -240,12 +240,7 @@ func (i *image) hasGrownAndChanged() bool {
 
 var errDamaged = errors.New("the recording is damaged")
 
-// Load replaces the contents of a directory by what a power cut just before a flush, from 0, leaves.
-func (r Recording) Load(dir string, flush int, cut Cut) (Loss, error) {
-	return r.LoadAt(dir, r.Flushes[flush], cut)
-}
-
-// LoadAt is Load for any moment of the recording.
+// LoadAt replaces the contents of a directory by what a power cut at a moment of the recording leaves.
 func (r Recording) LoadAt(dir string, at Flush, cut Cut) (Loss, error) {
 	t, err := r.replay(at.Events)
 	if err != nil {

@@ -26,7 +26,6 @@ type ID struct {
 // Process is the state of a living process.
 type Process struct {
 	ID
-	Parent     int
 	Args       []string
 	States     []byte // the letter (proc(5)) of each living thread
 	CPUSeconds float64
@@ -108,7 +107,7 @@ func Inspect(ids []ID) []Process {
 		args, _ := os.ReadFile(dir + "/cmdline")
 		files, _ := os.ReadDir(dir + "/fd")
 		p := Process{
-			ID: id, Parent: s.Parent, Args: strings.Split(strings.TrimRight(string(args), "\x00"), "\x00"), OpenFiles: len(files),
+			ID: id, Args: strings.Split(strings.TrimRight(string(args), "\x00"), "\x00"), OpenFiles: len(files),
 			CPUSeconds: float64(s.cpuTicks) / ticksPerSecond,
 		}
 		p.States, _ = ThreadStates(id.PID)

@@ -85,7 +85,7 @@ func (g Gate) Run(ctx context.Context, o Options) (r Result, err error) {
 	if err := reports.WriteGateSummary(g.Plan.Dir, r.Summary); err != nil {
 		return r, &campaign.StoreError{Err: err}
 	}
-	pages, err := site.BuildWith(g.Plan.Registry.Checkers, filepath.Join(g.Plan.Dir, siteDir), []string{g.Plan.Dir})
+	pages, err := site.Build(g.Plan.Registry.Checkers, filepath.Join(g.Plan.Dir, siteDir), []string{g.Plan.Dir})
 	if err != nil {
 		return r, &campaign.StoreError{Err: err}
 	}

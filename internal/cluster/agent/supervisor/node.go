@@ -62,7 +62,7 @@ func New(o Options) (*Node, error) {
 	}
 	n := &Node{options: o, owns: o.Mark.Owner()}
 	var err error
-	if n.cluster, err = cluster.NewFor(adapter{n}, adapter{n}, []cluster.NodeConfig{{Dir: o.Dir}}, cluster.Options{}); err != nil {
+	if n.cluster, err = cluster.New(adapter{n}, adapter{n}, []cluster.NodeConfig{{Dir: o.Dir}}, cluster.Options{}); err != nil {
 		return nil, err
 	}
 	n.Node, n.spawner = n.cluster.Nodes()[0], procs.NewThread(func() { nameNodes(o) }, cluster.ErrClosed)
