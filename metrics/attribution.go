@@ -33,8 +33,7 @@ type Attribution struct {
 
 const unknownDisk = "unknown"
 
-// diskOf returns the state of the disk that the failure needs. Summaries of earlier releases have no Disk, so it falls back to the
-// scope.
+// diskOf returns the state of the disk that the failure needs. Without a Disk, it falls back to the scope.
 func (a Attribution) diskOf(s Scope) string { return cmp.Or(a.Disk, s.Disk) }
 
 func (a Attribution) heading(s Scope, title string) string {

@@ -40,7 +40,7 @@ type GuaranteeSummary struct {
 
 type guaranteeCount struct {
 	GuaranteeSummary
-	isRequired bool // a cycle with probes has missed it. Earlier releases had none, and their campaigns keep their verdict.
+	isRequired bool // a cycle with probes has missed it
 	isBlocked  bool // a cycle with only known failures would have exercised it
 }
 

@@ -75,7 +75,7 @@ func SuspectedKnown(entries []KnownFailure, r Record, s Symptom) []KnownFailure 
 func (k KnownFailure) mayMatch(r Record, s Symptom) bool {
 	suspects := suspectsOf(r, s)
 	before := faultsBefore(r, undated(s))
-	wasTakenForLoss := s.Stall != nil && slices.Contains(disksOf(before), k.Disk) // by 0.6.0
+	wasTakenForLoss := s.Stall != nil && slices.Contains(disksOf(before), k.Disk) // an entry may describe undone work as a loss
 	if slices.Contains(disksOf(suspects), k.Disk) || wasTakenForLoss {
 		s.Disk = k.Disk
 	}
@@ -97,7 +97,7 @@ func (k KnownFailure) mayMatch(r Record, s Symptom) bool {
 		slices.ContainsFunc(suspects, func(w history.FaultWindow) bool { return k.namesFault(w, r.Roles) })
 }
 
-// undated removes the time from the symptom of a user's check. Releases up to 0.6.0 did not know that time, so their entries name
+// undated removes the time from the symptom of a user's check. An entry for it may name
 // all faults of the cycle, even for an invariant that broke before the first one.
 func undated(s Symptom) Symptom {
 	if s.isOfUserCheck() {
@@ -122,8 +122,8 @@ func (k KnownFailure) namesFault(w history.FaultWindow, roles history.Roles) boo
 
 // Names reports whether the entry has the signature and the scope of a symptom, whatever its faults.
 func (k KnownFailure) Names(s Symptom) bool {
-	hasFormer := s.Former != "" && k.Operation == "" && k.Signature.Matches(s.Former)
-	return (k.Signature.Matches(s.Signature) || hasFormer) && k.Overlaps(s.Scope)
+	hasAlias := s.Former != "" && k.Operation == "" && k.Signature.Matches(s.Former)
+	return (k.Signature.Matches(s.Signature) || hasAlias) && k.Overlaps(s.Scope)
 }
 
 // namesLastRound reports whether the entry has a fault of the round in which a symptom appeared. Earlier rounds have settled without

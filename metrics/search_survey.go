@@ -8,8 +8,7 @@ import (
 	"chaosctl/internal/metrics/profile"
 )
 
-// applySurvey adds what follows from the survey with which a search has opened. The searches of earlier releases have none, and so keep
-// their verdicts.
+// applySurvey adds what follows from the survey with which a search has opened, if it has one.
 func applySurvey(s *Summary, survey *profile.Survey, took time.Duration) {
 	if survey == nil {
 		return

@@ -17,7 +17,7 @@ type Signature string
 const framePrefix = " (in "
 
 // Matches reports whether two signatures belong to one failure. They must be equal, except that one may lack the function of a
-// crash, as in records of earlier releases. A redacted credential equals any word, because they did not detect it. The result of
+// crash. A redacted credential equals any word, because an entry may have the credential itself. The result of
 // WithAnyMessage matches all crashes that have that result.
 func (s Signature) Matches(other Signature) bool {
 	equal := func(a, b Signature) bool { return message.EqualIfRedacted(string(a), string(b), secret.Marker) }
@@ -72,15 +72,15 @@ type Symptom struct {
 	// operations to that request.
 	IsUnlinked bool `json:"unlinked,omitempty"`
 
-	// Suspects has the positions in Record.FaultWindows of the faults that may have caused it alone. Records of earlier releases have nil.
+	// Suspects has the positions in Record.FaultWindows of the faults that may have caused it alone. It is nil if they are unknown.
 	Suspects []int `json:"suspects,omitzero"`
 	// Cause is set by Record.Failures.
 	Cause Attribution `json:"cause,omitzero"`
 
-	// Former is the signature that earlier releases gave it, if that differs. That one had the name of a checkout, or the message of
-	// another operation. Known entries and reproducers with it still match.
+	// Former is another signature for it, if there is one. It may have the name of a checkout, the function of a library, or the
+	// message of another operation. Known entries and reproducers match it too.
 	Former Signature `json:"former_signature,omitempty"`
-	// Absorbed has the signatures that earlier releases gave to its consequences. Their reproducers still recognize it.
+	// Absorbed has the signatures of its consequences. Only reproducers match them: a known consequence must not accept its cause.
 	Absorbed []Signature `json:"absorbed_signatures,omitempty"`
 }
 
@@ -127,10 +127,18 @@ func (s *Symptom) extend(detail string) {
 	s.Title += detail
 }
 
-// formerly returns the symptom with the signature that earlier releases gave it in Former, if that differs.
-func (s Symptom) formerly(released Signature) Symptom {
-	if released != s.Signature {
-		s.Former = released
+// Aliases returns the other signatures by which a reproducer may name the failure.
+func (s Symptom) Aliases() []Signature {
+	if s.Former == "" {
+		return s.Absorbed
+	}
+	return append([]Signature{s.Former}, s.Absorbed...)
+}
+
+// withAlias returns the symptom with another signature in Former, if that differs.
+func (s Symptom) withAlias(alias Signature) Symptom {
+	if alias != s.Signature {
+		s.Former = alias
 	}
 	return s
 }

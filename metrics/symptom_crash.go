@@ -76,13 +76,14 @@ func (c *crash) symptom() Symptom {
 	return s
 }
 
-func (c *crash) releasedSignature() Signature {
-	released := *c
-	released.Frame = cmp.Or(c.FormerFrame, c.Frame)
+// alias returns the signature that the crash has with the other reading of its stack.
+func (c *crash) alias() Signature {
+	alias := *c
+	alias.Frame = cmp.Or(c.FormerFrame, c.Frame)
 	if c.Former != "" {
-		released.Crash = message.Crash{Message: c.Former}
+		alias.Crash = message.Crash{Message: c.Former}
 	}
-	return released.symptom().Signature
+	return alias.symptom().Signature
 }
 
 // keepsDown reports whether the node was down after the crash, during a part of an interval.
@@ -200,9 +201,9 @@ func (all *symptoms) addCrashes(m *model.Model, deciding []Finding, crashes cras
 		asserted = all.addAssertions(m)
 	}
 	for _, c := range crashes {
-		released := c.releasedSignature()
+		alias := c.alias()
 		c.Message = message.WithoutCheckout(c.Message, m.Checkout)
-		s := c.symptom().formerly(released)
+		s := c.symptom().withAlias(alias)
 		c.listedAs = all.addUnder(s, func(cause Symptom) bool {
 			fitsMessage := s.Message == "" || strings.Contains(s.Message, cause.Message)
 			if slices.Contains(asserted[c.node], cause.Signature) && fitsMessage {

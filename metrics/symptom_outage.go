@@ -62,13 +62,13 @@ func outagesOf(waits []model.Wait, checkout string) (outages []Symptom) {
 	if len(waits) == 0 {
 		return nil
 	}
-	released := outageOf(waits).Signature
+	alias := outageOf(waits).Signature
 	for i, w := range waits {
 		waits[i].Error = message.WithoutCheckout(w.Error, checkout)
 		waits[i].Commonest = message.WithoutCheckout(w.Commonest, checkout)
 	}
 	if slices.ContainsFunc(waits, func(w model.Wait) bool { return w.IsTotal }) {
-		whole := outageOf(waits).formerly(released)
+		whole := outageOf(waits).withAlias(alias)
 		whole.Operation = AllOperations
 		return []Symptom{whole}
 	}
@@ -78,7 +78,7 @@ func outagesOf(waits []model.Wait, checkout string) (outages []Symptom) {
 	}
 	for _, operation := range slices.Sorted(maps.Keys(byOperation)) {
 		own := byOperation[operation]
-		s := outageOf(own).formerly(released)
+		s := outageOf(own).withAlias(alias)
 		s.Operation = message.OneLine(operation)
 		if operation != waits[0].Operation { // the reason of the checker is about that one
 			s.Reason = fmt.Sprintf("%s for %v: %s", own[0].What, own[0].Length().Round(time.Millisecond), message.OneLine(own[0].Error))

@@ -10,7 +10,7 @@ import (
 	"chaosctl/metrics"
 )
 
-// titledFailures returns the failures that fail a campaign. Summaries of earlier releases have no titles.
+// titledFailures returns the failures that fail a campaign. Errors and inconclusive results have no titles.
 func titledFailures(s metrics.Summary) []metrics.Failure {
 	var titled []metrics.Failure
 	for _, f := range s.Failures {

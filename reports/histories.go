@@ -38,8 +38,8 @@ func WriteHistory(campaignDir, label string, cycle int, encoded []byte) error {
 	return nil
 }
 
-// historyPath returns the file of a label, unless that holds the history of another fault. An earlier release numbered the variants of
-// a fault in the order in which their cycles ended.
+// historyPath returns the file of a label, unless that holds the history of another fault. A stored campaign may have numbered the
+// variants of a fault in another order.
 func historyPath(dir, label string, cycle int, encoded []byte) string {
 	for name, variant := label, 2; ; name, variant = fmt.Sprintf("%s-%d", label, variant), variant+1 {
 		path := filepath.Join(dir, fmt.Sprintf("%s-c%d%s", name, cycle, historySuffix))

@@ -45,7 +45,7 @@ type Course struct {
 	StopWhen string   `json:"stop_when,omitempty"` // see metrics.ParseSequentialTest; empty runs every cycle
 	Gates    []string `json:"gates,omitempty"`     // see metrics.ParseGate
 	SeedLoss bool     `json:"seed_loss"`           // first check that the checkers find a loss
-	// ControlsLoss makes that check follow the first cycle that claims durability. Campaigns of earlier releases lack it.
+	// ControlsLoss makes that check follow the first cycle that claims durability. Only descriptions need it.
 	ControlsLoss bool `json:"controls_loss,omitempty"`
 }
 

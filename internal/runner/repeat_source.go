@@ -135,7 +135,7 @@ func (s *regressionTest) add(r *metrics.Record) {
 	}
 }
 
-// has goes by the schedule, because a cycle is evidence for all tests that share it, and records of earlier releases have no purpose.
+// has goes by the schedule, because a cycle is evidence for all tests that share it, and a record need not have a purpose.
 func (s *regressionTest) has(r *metrics.Record) bool { return r.Generated && s.tally.Has(*r) }
 
 func (s *regressionTest) report(facts *metrics.CampaignInfo) {

@@ -131,7 +131,7 @@ func sourceOf(s system.Setting) secret.Source {
 	return secret.Source{Name: s.Name, Env: s.Env, File: s.File}
 }
 
-// sources refuses a campaign whose values were not read from their sources, as on a worker of an earlier release.
+// sources refuses a campaign whose values were not read from their sources, as on a worker of another version.
 func (v *validation) sources(service system.Kind, c Campaign) {
 	const unread = "the var %s was not read from its source: use a current chaosctl on every host, or package chaos"
 	for _, s := range c.CredentialSources {

@@ -13,7 +13,7 @@ import (
 type Checker struct {
 	Name       string // lower case, such as acked_lost
 	Definition string // one sentence that says when the property holds
-	// Title names a failure for people, as in "Acknowledged writes are lost". Signature identifies it in every later release, and
+	// Title names a failure for people, as in "Acknowledged writes are lost". Signature identifies it across builds, and
 	// checkers that see one defect may share it. By default, both come from Name.
 	Title     string
 	Signature metrics.Signature

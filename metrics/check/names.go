@@ -51,7 +51,7 @@ func givingWay(checkers []Checker, inUse []string) []Checker {
 	for i, c := range checkers {
 		if c.Name == c.builtin && slices.Contains(taken, c.Name) && reserved.Checkers.GivesWay(c.Name) {
 			checkers[i].Name = builtinPrefix + c.Name
-			checkers[i].Signature = "" // releases have named its failures after its new name
+			checkers[i].Signature = "" // known entries name its failures after its new name
 		}
 	}
 	return checkers

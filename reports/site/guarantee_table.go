@@ -25,7 +25,7 @@ type guaranteeCounter struct {
 
 type kindCount struct {
 	cycles       int // in which the kind had an effect
-	unrecorded   int // of those: an earlier release did not record what they exercised
+	unrecorded   int // of those: their records do not say what they exercised
 	isTried      bool
 	held, broken map[string]int // by guarantee
 }

@@ -49,7 +49,7 @@ func (h histories) path(fault, spec string, cycle int) string {
 	return h.search(spec, cycle)
 }
 
-// search tries every label. An earlier release could give a fault another one in each cycle.
+// search tries every label. A stored fault may have another one in each cycle.
 func (h histories) search(spec string, cycle int) string {
 	for label := range h.known {
 		if path := h.files[historyName(label, cycle)]; path != "" {

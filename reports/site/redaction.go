@@ -16,7 +16,7 @@ import (
 	"chaosctl/reports"
 )
 
-// redaction leaves the credentials of a campaign out of its pages and artifacts, because releases up to 0.8.0 have stored them. Verdicts
+// redaction leaves the credentials of a campaign out of its pages and artifacts, because its files may have them. Verdicts
 // come from the original files. The zero value knows no values.
 type redaction struct {
 	values   []string

@@ -24,7 +24,7 @@ type result struct {
 	Unexercised []string      // guarantees
 	Behaviour   *charts.Chart // nil unless the campaign is a search
 	OutagePage  *cyclePage    // nil if the cycle with the longest outage has no history
-	Outages     int           // cycles whose outage is known; records of earlier releases have none
+	Outages     int           // cycles whose outage is known
 }
 
 type shownProblem struct {

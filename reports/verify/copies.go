@@ -48,7 +48,7 @@ func contradictions(dir string, summary document, parts []Part) []string {
 	return found
 }
 
-// withoutCredentials lets the settings that an earlier release has stored equal those in the summary of a resumed campaign.
+// withoutCredentials lets stored settings with credentials equal those in the summary of a resumed campaign.
 func withoutCredentials(settings document) (public document) {
 	text, _ := json.Marshal(settings) // it came from JSON
 	decoder := json.NewDecoder(bytes.NewReader(secret.PublicStored(text)))

@@ -121,7 +121,7 @@ func bugReport(f *campaign.Failure, a *archive.Archive) (reports.BugReport, erro
 		Title: file.Scope().Heading(file.Title),
 		Facts: [][2]string{
 			{"Service", metrics.Service{Name: file.System.Name, Version: file.System.Version}.String()},
-			{"Found by", cmp.Or(example.WrittenBy, "an early release of chaosctl")},
+			{"Found by", cmp.Or(example.WrittenBy, "an unknown build of chaosctl")},
 			{"Exported on", strings.TrimSpace("Linux "+kernel) + ", " + runtime.GOARCH},
 			{"Signature", string(file.Signature)},
 			{"Schedule", file.Schedule},

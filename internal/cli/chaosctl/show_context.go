@@ -74,7 +74,7 @@ func cycleFolder(run, folder string, info history.CycleInfo) string {
 	return ""
 }
 
-// cycleLogs returns the folder with the logs of a cycle, or "" if none were kept. An earlier release may have named it unlike the
+// cycleLogs returns the folder with the logs of a cycle, or "" if none were kept. Its label may differ from that of the
 // history. If several faults then have a cycle with that number, it returns the folder above theirs.
 func cycleLogs(run string, info history.CycleInfo) string {
 	if own := cycleFolder(run, reports.LogsFolder, info); own != "" {

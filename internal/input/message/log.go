@@ -10,9 +10,9 @@ import (
 type Crash struct {
 	Message string
 	Frame   string // the innermost function of the program itself; for Rust without a backtrace, its file
-	Former  string // the frame that releases took for the message, if they did
+	Former  string // the line of a stack that stands for the message in the alias of the crash, if any
 
-	FormerFrame string // the function of a library that releases took for Frame, if they did
+	FormerFrame string // the function of a library that stands for Frame in that alias, if any
 }
 
 var (
@@ -44,12 +44,12 @@ func At(lines []string, i int) Crash {
 	}
 	text = recovered().ReplaceAllString(javaThread().ReplaceAllString(text, ""), "")
 	frames := stackBefore(lines[:i])
-	if frames.released() == "" {
+	if frames.aliasFrame() == "" {
 		frames = stackAfter(lines[i+1:])
 	}
 	crash := Crash{Message: text, Frame: frames.own()}
-	if released := frames.released(); released != crash.Frame {
-		crash.FormerFrame = released
+	if alias := frames.aliasFrame(); alias != crash.Frame {
+		crash.FormerFrame = alias
 	}
 	return crash
 }
@@ -80,8 +80,8 @@ func Last(lines []string) Crash {
 	if crash.Message == "" {
 		crash = lastEntry(lines, true)
 	}
-	if released := lastEntry(lines, false); released.Message != crash.Message {
-		crash.Former = released.Message
+	if alias := lastEntry(lines, false); alias.Message != crash.Message {
+		crash.Former = alias.Message
 	}
 	return crash
 }

@@ -67,8 +67,8 @@ func (s stack) own() string {
 	return f.name
 }
 
-// released returns the frame of releases up to 0.7.0. They skipped the libraries of Python, and no others.
-func (s stack) released() string {
+// aliasFrame returns the frame for the alias of a crash. It skips the libraries of Python, and no others.
+func (s stack) aliasFrame() string {
 	f, _ := s.first(func(f frame) bool { return f.isKnown })
 	return f.name
 }
@@ -106,7 +106,7 @@ func stackBefore(lines []string) (s stack) {
 		s = append(s, f)
 		break
 	}
-	if len(s) > 0 && s.released() == "" {
+	if len(s) > 0 && s.aliasFrame() == "" {
 		s[0].isKnown = true
 	}
 	return s

@@ -53,7 +53,7 @@ func EditStored(campaign json.RawMessage, edit func(Settings) Settings) json.Raw
 	return edited
 }
 
-// PublicStored returns the JSON of a campaign's settings without credentials. Releases up to 0.8.0 have stored them.
+// PublicStored returns the JSON of a campaign's settings without credentials. A stored campaign may have them.
 func PublicStored(campaign json.RawMessage) json.RawMessage {
 	return EditStored(campaign, func(s Settings) Settings { return Detect(s).Public })
 }

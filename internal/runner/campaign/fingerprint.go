@@ -87,7 +87,7 @@ func identify(s *reproducer.System, p *Plan) {
 	}
 }
 
-// compareWithFailed tells the task of a replay what has changed since its reproducer was written. Files of earlier releases say less.
+// compareWithFailed tells the task of a replay what has changed since its reproducer was written. Each hash is optional.
 func compareWithFailed(p *Plan) {
 	s := p.replayed.failed
 	hasChanged := func(r reproducer.Reference) bool {

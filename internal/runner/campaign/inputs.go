@@ -163,7 +163,7 @@ func changedInputs(stored, replay *Plan) (changed []string) {
 	return changed
 }
 
-// storedInputs falls back on the times of the files for a campaign of an earlier release, or one that was killed.
+// storedInputs falls back on the times of the files if a campaign has stored no hashes, as after SIGKILL.
 func storedInputs(p *Plan) map[string]string {
 	hashes := map[string]string{}
 	if text, err := os.ReadFile(filepath.Join(p.Dir, inputsFile)); err == nil && json.Unmarshal(text, &hashes) == nil {

@@ -122,7 +122,7 @@ func taskOf(file reproducer.File, c reproducer.Case, p *runner.Plan) (repeat.Tas
 	task.Rate = file.Rate()
 	task.AcceptsWeakened = file.Weakened
 	task.CutOn = file.CutOn
-	if len(file.CutOn) == 0 { // its release had only the drive
+	if len(file.CutOn) == 0 { // the key is optional
 		task.CutOn = []string{history.DriveDisk}
 	}
 	named := p.Campaign

@@ -213,7 +213,7 @@ func (q Request) describe(base runner.Registry, selectSystem selector, discover 
 		return c, r, asInputErrors(err)
 	}
 	if c.Selection == (runner.Selection{System: catalog.DefaultSystem}) && base.Systems[0].Name == c.System {
-		c.System = "" // as in earlier releases, so that campaigns can be compared
+		c.System = "" // the default has no name in the settings, so that campaigns can be compared
 	}
 	c.ControlsLoss = c.Definition != ""
 	if c.FaultFiles, err = catalog.ReadFaultFiles(q.FaultFiles); err != nil {

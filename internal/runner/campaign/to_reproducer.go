@@ -47,7 +47,7 @@ func DescriptionPath(p *Plan) string {
 	return descriptionPath(p)
 }
 
-// descriptionPath guesses for a campaign of an earlier release, which did not store the name of the file.
+// descriptionPath guesses if the settings lack the name of the file.
 func descriptionPath(p *Plan) string {
 	if p.systemFile != "" {
 		return filepath.Join(p.Folder, p.systemFile)

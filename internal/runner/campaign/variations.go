@@ -23,7 +23,7 @@ func variationsOf(file reproducer.File, variations []reproducer.Variation, own r
 	return all
 }
 
-// withStoredRoles names the nodes of a released reproducer, as long as it lies in the folder of its campaign.
+// withStoredRoles gives roles to the numbered nodes of a reproducer, as long as it lies in the folder of its campaign.
 func withStoredRoles(file reproducer.File, c reproducer.Case) reproducer.Case {
 	if file.Path == "" || filepath.Base(filepath.Dir(file.Path)) != reports.ReproducersFolder {
 		return c

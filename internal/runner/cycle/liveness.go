@@ -24,7 +24,7 @@ const shortCycle = time.Second
 // slowWork is the time for each change above which a cycle takes no sample. The workers would need several seconds to work it off.
 const slowWork = 200 * time.Millisecond
 
-// livenessChecker connects the liveness checks to a cycle. Without probes, as in the replay of an early release, it does nothing.
+// livenessChecker connects the liveness checks to a cycle. Without probes, it does nothing.
 type livenessChecker struct {
 	scope
 	load       *loadDriver

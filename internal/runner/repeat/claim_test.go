@@ -106,11 +106,7 @@ func TestWeakerSettingsAreNoFix(t *testing.T) {
 }
 
 func TestAllowingRefusalsIsNoFix(t *testing.T) {
-	wantNoFixWith(t, metrics.Excuse{AwaitsRestart: true})
-}
-
-func wantNoFixWith(t *testing.T, excuse metrics.Excuse) {
-	t.Helper()
+	excuse := metrics.Excuse{AwaitsRestart: true}
 	r := shopCycle()
 	r.Excuses = []metrics.Excuse{excuse}
 	for _, wasAllowed := range []bool{false, true} {

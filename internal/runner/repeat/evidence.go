@@ -17,7 +17,7 @@ func Find(r metrics.Record, signature metrics.Signature, scope metrics.Scope) (m
 		return !s.Overlaps(metrics.Scope{Request: scope.Request})
 	})
 	for _, s := range slices.Concat(sameRequest, failures) {
-		hasSignature := slices.ContainsFunc(append([]metrics.Signature{s.Signature, s.Former}, s.Absorbed...), signature.Matches)
+		hasSignature := s.Signature.Matches(signature) || slices.ContainsFunc(s.Aliases(), signature.Matches)
 		if hasSignature && includes(s.Scope, scope) {
 			return s, true
 		}

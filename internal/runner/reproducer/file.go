@@ -11,7 +11,7 @@ import (
 	"chaosctl/metrics"
 )
 
-// version is that of the format. Later releases must read every earlier one.
+// version is that of the format. Files of every version must stay readable.
 const version = 1
 
 // File is the content of a reproducer. docs/reference/reproducers.md describes it. Keys without omitempty are required.
@@ -88,7 +88,7 @@ type Settings struct {
 	Parallel      int            `yaml:"parallel,omitempty"`
 }
 
-// Scope narrows the signature. Files of earlier releases have none.
+// Scope narrows the signature. It may be empty.
 func (f File) Scope() metrics.Scope {
 	return metrics.Scope{Disk: f.Disk, Writes: f.Writes, Operation: f.Operation, Request: f.Request, Role: f.Role}
 }

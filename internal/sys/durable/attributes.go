@@ -12,7 +12,7 @@ import (
 type Attributes struct {
 	Mode, User, Group uint32
 	Target            string            // of a symbolic link
-	Modified          *unix.Timespec    // nil in recordings of earlier releases
+	Modified          *unix.Timespec    // nil if it was not recorded
 	Extended          map[string]string // those of users
 }
 

@@ -63,7 +63,7 @@ const noInode = -1
 
 // image is an inode in memory.
 type image struct {
-	attributes *Attributes // nil in recordings of earlier releases
+	attributes *Attributes // nil if they were not recorded
 
 	size     int64
 	pages    map[int64][]byte

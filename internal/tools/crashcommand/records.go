@@ -11,7 +11,7 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// anyFile is the signature of all damage in a result of 0.7.0.
+// anyFile is the alias by which a known entry accepts the damage of every file.
 const anyFile = "a file is neither old nor new"
 
 // anyDatabase is the signature of the finding for all problems in a database.

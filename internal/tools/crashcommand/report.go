@@ -31,7 +31,7 @@ type Report struct {
 	StartedAt  time.Time `json:"started_at"`
 	DurationMS float64   `json:"duration_ms"`
 
-	// Place is "overlay" or "copy". Results of 0.7.0 have none.
+	// Place is "overlay" or "copy", or empty if it is unknown.
 	Place    string   `json:"place,omitempty"`
 	Reruns   bool     `json:"reruns,omitempty"`              // the command has run again after each fault
 	Servers  []string `json:"servers,omitempty"`             // that were allowed, and that the command has reached

@@ -37,7 +37,7 @@ type Task struct {
 	IncludeStart bool            `json:"include_start,omitempty"`
 	TearsAppends bool            `json:"tears_appends,omitempty"`
 	Errors       bool            `json:"errors,omitempty"` // each distinct call also fails once
-	// FullDisk adds to Errors. Stored tasks of 0.7.0 lack it, so their points keep their numbers.
+	// FullDisk adds to Errors. It is a setting of its own, so that the points of a stored task without it keep their numbers.
 	FullDisk bool `json:"full_disk,omitempty"`
 	// For is how long the recording may wait for rare operations. With 0, it has the writes of the campaign, and all flushes are checked.
 	For time.Duration `json:"for_ns,omitempty"`

@@ -53,7 +53,7 @@ func (r recording) list(isSampled bool) []Point {
 	return points
 }
 
-// hasPhases is false for a recording of a release up to 0.6.0.
+// hasPhases is false for a recording that ends with the first load.
 func (r recording) hasPhases() bool { return len(r.Began) > 0 }
 
 // ackedInLoad counts the acknowledged writes of the first load, whose length --writes sets.

@@ -12,7 +12,7 @@ import (
 	"chaosctl/cluster/custom/internal/expand"
 )
 
-// Finding is a mistake in a request. A warning is about something that releases accepted, so that it cannot be refused.
+// Finding is a mistake in a request. A warning is about something that stored descriptions may have, so that it cannot be refused.
 type Finding struct {
 	Path      string
 	Err       error

@@ -29,7 +29,7 @@ func conditionsOf(rules Rules, expect, result *jq.Program) (all []condition) {
 	return all
 }
 
-// staysIgnored reports whether a result that releases ignored cannot run. It would fail every request of a working description.
+// staysIgnored reports whether a result that extracts nothing cannot run. It would fail every request of a working description.
 func staysIgnored(rules Rules, result *jq.Program) bool {
 	return rules.category == plain && rules.Finds == "" && result.HasUndefinedName()
 }

@@ -79,7 +79,7 @@ type Key struct {
 
 	Forms     []string // in which it has an effect; nil for all
 	inCommand string   // the mistake in a command
-	onlyWarns bool     // releases accepted it in a command
+	onlyWarns bool     // stored descriptions may have it in a command
 }
 
 // IsIn reports whether a place has the key.

@@ -81,7 +81,7 @@ type Rules struct {
 type category int
 
 const (
-	// In a plain place, releases ignored a result that extracts nothing.
+	// In a plain place, stored descriptions may have a result that extracts nothing.
 	plain category = iota
 	// In a step, only the first output of result counts. Errors quote the end of the output.
 	step

@@ -68,7 +68,7 @@ func Compile(place Place, path string, spec Spec, defaults Defaults) *Request {
 	}
 	ofResponse := []string{headersVariable, statusVariable}
 	ofCondition := ofResponse
-	compileCondition := jq.Compile // a released expect may rely on the order of jq's types
+	compileCondition := jq.Compile // a stored expect may rely on the order of jq's types
 	if r.rules.category == invariant {
 		compileCondition = jq.CompileStrict
 		ofCondition = slices.Concat(ofResponse, Lists(), []string{OperationVariable})

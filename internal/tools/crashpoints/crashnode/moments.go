@@ -14,7 +14,7 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// Life holds the phases and calls of a recording. It is empty in recordings of releases up to 0.6.0, which end with the first load.
+// Life holds the phases and calls of a recording. It is empty if the recording ends with the first load.
 type Life struct {
 	Began map[crashplan.Phase]time.Duration
 	Marks []Moment           // the crash points between flushes, in the order of time
