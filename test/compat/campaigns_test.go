@@ -68,9 +68,25 @@ func checkFailedCampaign(t *testing.T, old, current programs) {
 	dir := t.TempDir()
 	old.recordFailure(t, dir)
 	checkFolder(t, old, current, dir, failed)
+	checkForgedPass(t, current, dir)
 	checkResume(t, current, dir, 1, failed)
 	replayed := decode(t, current.output(t, dir, failed, "chaosctl", "replay", folder, "--cycle", "1", "--output", "json"))
 	checkGuarantees(t, "replay", replayed)
+}
+
+// checkForgedPass requires that the history refutes a copy of a failed campaign whose record and summary claim a pass.
+func checkForgedPass(t *testing.T, current programs, dir string) {
+	t.Helper()
+	forged := filepath.Join(dir, "forged")
+	if err := os.CopyFS(forged, os.DirFS(filepath.Join(dir, folder))); err != nil {
+		t.Fatal(err)
+	}
+	forger := strings.NewReplacer(`:"fail"`, `:"pass"`, `: "fail"`, `: "pass"`, `"overall_pass": false`, `"overall_pass": true`)
+	for _, name := range []string{recordsFile, "campaign-summary.json"} {
+		path := filepath.Join(forged, name)
+		writeFile(t, path, forger.Replace(readFile(t, path)))
+	}
+	current.output(t, dir, failed, "chaosctl", "verify", forged)
 }
 
 func checkInterruptedCampaign(t *testing.T, old, current programs) {

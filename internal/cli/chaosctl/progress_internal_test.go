@@ -75,7 +75,7 @@ func TestProgressOnATerminal(t *testing.T) {
 	for number := 2; number <= 3; number++ {
 		p.handle(event.Event{Type: event.CycleFinished, Record: &metrics.Record{
 			Cycle: number, Fault: "pause", Verdict: metrics.Fail,
-			Findings: []metrics.Finding{{Checker: metrics.AckedLostCheck, Verdict: metrics.Fail, Gating: true}},
+			Findings: []metrics.Finding{{Checker: metrics.AckedLostCheck, Title: "Acknowledged writes are lost", Verdict: metrics.Fail, Gating: true}},
 		}})
 	}
 	p.close()

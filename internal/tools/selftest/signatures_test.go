@@ -9,10 +9,11 @@ import (
 
 func TestResultCountsSignatures(t *testing.T) {
 	var r selftest.Result
-	for _, checkers := range [][]string{{"acked_lost", "lost_update"}, {"acked_lost", "phantom"}, {"growth"}, {}} {
+	for _, signatures := range [][]metrics.Signature{{"data loss", "data loss"}, {"data loss", "phantom data"}, {"resource leak"}, {}} {
 		var campaigns []selftest.Campaign
-		for _, checker := range checkers {
-			record := metrics.Record{Verdict: metrics.Fail, Findings: []metrics.Finding{{Checker: checker, Verdict: metrics.Fail, Gating: true}}}
+		for _, signature := range signatures {
+			finding := metrics.Finding{Checker: "any", Signature: signature, Verdict: metrics.Fail, Gating: true}
+			record := metrics.Record{Verdict: metrics.Fail, Findings: []metrics.Finding{finding}}
 			campaigns = append(campaigns, selftest.EvaluateCampaign(selftest.Mutant{}, []metrics.Record{record}))
 		}
 		r.Mutants = append(r.Mutants, selftest.NewDetection(selftest.Mutant{}, campaigns))
