@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"bufio"
 	"compress/gzip"
 	"compress/zlib"
 	"errors"
@@ -32,7 +33,7 @@ func Decode(body io.Reader, contentEncoding string) (io.Reader, error) {
 		var err error
 		switch strings.TrimSpace(name) {
 		case "gzip", "x-gzip":
-			body, err = gzip.NewReader(body)
+			body, err = newGzipMembers(body)
 		case "deflate":
 			body, err = zlib.NewReader(body)
 		case "", "identity":
@@ -47,6 +48,31 @@ func Decode(body io.Reader, contentEncoding string) (io.Reader, error) {
 		}
 	}
 	return transform.NewReader(body, transform.Chain(unicode.BOMOverride(transform.Nop), check)), nil
+}
+
+// gzipMembers passes on each member of a body as soon as it ends. By itself, gzip.Reader first waits for the next header. In a stream
+// with one member for each event, the last event would then count as lost.
+type gzipMembers struct {
+	body   *bufio.Reader
+	member *gzip.Reader
+}
+
+func newGzipMembers(body io.Reader) (gzipMembers, error) {
+	buffered := bufio.NewReader(body)
+	member, err := gzip.NewReader(buffered)
+	return gzipMembers{buffered, member}, err
+}
+
+func (g gzipMembers) Read(p []byte) (int, error) {
+	g.member.Multistream(false)
+	n, err := g.member.Read(p)
+	switch {
+	case !errors.Is(err, io.EOF):
+		return n, err
+	case n > 0:
+		return n, nil
+	}
+	return 0, g.member.Reset(g.body)
 }
 
 // IsPlain reports whether Decode is sure to leave a body as it is. That saves most responses a copy.

@@ -59,23 +59,33 @@ func TestEndlessMessages(t *testing.T) {
 	}
 }
 
-func TestDecodePassesOnEachFlush(t *testing.T) {
+func TestDecodePassesOnEachEventAtOnce(t *testing.T) {
 	t.Parallel()
-	var compressed bytes.Buffer
-	writer := gzip.NewWriter(&compressed)
-	if _, err := io.WriteString(writer, "data: a\n\n"); err != nil || writer.Flush() != nil {
-		t.Fatal("cannot compress", err)
-	}
-	errWaits := errors.New("the reader waits for more")
-	errGot := errors.New("the event has arrived")
-	content, err := Decode(io.MultiReader(&compressed, iotest.ErrReader(errWaits)), "gzip")
-	if err == nil {
-		err = Events(content, func(Event) error { return errGot })
-	}
-	if !errors.Is(err, errGot) {
-		t.Error(err)
+	for name, finish := range map[string]func(*gzip.Writer) error{"flush": (*gzip.Writer).Flush, "end of a member": (*gzip.Writer).Close} {
+		var compressed bytes.Buffer
+		writer := gzip.NewWriter(&compressed)
+		if _, err := io.WriteString(writer, "data: a\n\n"); err != nil || finish(writer) != nil {
+			t.Fatal("cannot compress", err)
+		}
+		isWaiting := false
+		wait := readerFunc(func([]byte) (int, error) {
+			isWaiting = true
+			return 0, io.EOF
+		})
+		errGot := errors.New("the event has arrived")
+		content, err := Decode(io.MultiReader(&compressed, wait), "gzip")
+		if err == nil {
+			err = Events(content, func(Event) error { return errGot })
+		}
+		if !errors.Is(err, errGot) || isWaiting {
+			t.Errorf("%s: waited for more: %v; error: %v", name, isWaiting, err)
+		}
 	}
 }
+
+type readerFunc func([]byte) (int, error)
+
+func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 
 func TestDecodeNamesAWrongEncoding(t *testing.T) {
 	t.Parallel()
