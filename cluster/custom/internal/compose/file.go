@@ -1,198 +1,156 @@
 package compose
 
 import (
+	"errors"
 	"fmt"
-	"maps"
-	"path/filepath"
+	"io"
 	"slices"
 	"strings"
 
-	"github.com/compose-spec/compose-go/v2/override"
-	"github.com/compose-spec/compose-go/v2/paths"
-	"github.com/compose-spec/compose-go/v2/transform"
+	"github.com/compose-spec/compose-go/v2/tree"
+	"go.yaml.in/yaml/v4"
 
 	"chaosctl/internal/input/textfile"
 )
 
 const (
 	maxFileSize = 1 << 20
-	maxServices = 200
-	maxMerges   = 200 // of documents and of extended services; it also ends the cycles of include and extends
+	maxValues   = 100_000 // of a file, with aliases expanded
+	maxAliases  = 5000    // compose-go compares each use of an anchor with all earlier ones
+	maxDepth    = 100
+
+	mergeKey = "<<"
 )
 
-// merger turns files into one model. It runs the stages of compose-go in the order of that library's package loader, whose
-// initialization would slow every start of a container. TestAgreesWithComposeGo compares the two.
-type merger struct {
-	relative func(path string) string // for messages
-	places   map[string]string        // file, line and column by the path of a key
-	order    []string                 // of the services
-	merges   int
+const notCompose = "it is no Compose file: it needs the key services"
+
+// file is a Compose file before compose-go merges it. The merged model has neither lines nor an order of services.
+type file struct {
+	name      string       // for messages
+	documents []*yaml.Node // those that are not empty
+	values    []value      // in their order, with aliases expanded
+	aliases   int
 }
 
-// read returns the documents of files, in their order.
-func (m *merger) read(dir string, files ...string) ([]*document, error) {
-	var all []*document
-	for _, file := range files {
-		if strings.Contains(file, "://") || strings.HasPrefix(file, "git@") {
-			return nil, fmt.Errorf("%s: remote files are not supported: download it, and give its path", file)
-		}
-		path := inFolder(dir, paths.ExpandUser(file))
-		text, err := textfile.Read(path, maxFileSize)
-		if err != nil {
-			return nil, err
-		}
-		name := m.relative(path)
-		documents, err := parseDocuments(name, text)
-		if err != nil {
-			return nil, errorAt(name, err)
-		}
-		if err := m.count(name, len(documents)); err != nil {
-			return nil, err
-		}
-		all = append(all, documents...)
-	}
-	return all, nil
+// value is a node of a file under its key, such as services.web.ports.[].
+type value struct {
+	path      tree.Path
+	key, node *yaml.Node
 }
 
-func (m *merger) count(file string, merges int) error {
-	m.merges += merges
-	if m.merges > maxMerges {
-		return fmt.Errorf("%s: include and extends form a cycle, or they and YAML documents are used more than %d times", file, maxMerges)
-	}
-	return nil
-}
-
-// merge returns the model of the main project or of an included one, in the long syntax and with absolute paths.
-func (m *merger) merge(documents []*document, s scope) (mapping, error) {
-	model := mapping{}
-	for _, d := range documents {
-		if err := m.expand(d, s); err != nil {
-			return nil, err
-		}
-		var err error
-		model, err = overlay(model, d, s.dir)
-		if err != nil {
+func (l *loader) readAll(dir string, names []string) (files []*file, err error) {
+	files = make([]*file, len(names))
+	for i, name := range names {
+		if files[i], err = l.read(dir, name); err != nil {
 			return nil, err
 		}
 	}
-	model, err := transform.SetDefaultValues(model)
+	return files, nil
+}
+
+func (l *loader) read(dir, name string) (*file, error) {
+	if strings.Contains(name, "://") || strings.HasPrefix(name, "git@") {
+		return nil, fmt.Errorf("%s: remote files are not supported: download it, and give its path", name)
+	}
+	path := resolvePath(dir, name)
+	text, err := textfile.Read(path, maxFileSize)
 	if err != nil {
-		return nil, errorAt(documents[0].file, err)
+		return nil, err
 	}
-	return model, paths.ResolveRelativePaths(model, s.dir, nil) // the default context of a build is relative
+	f := &file{name: l.relative(path)}
+	if err := f.parse(text); err != nil {
+		return nil, errorAt(f.name, err)
+	}
+	return f, l.countMerges(f, len(f.documents))
 }
 
-// expand resolves the variables, include and extends of a document.
-func (m *merger) expand(d *document, s scope) error {
-	if err := s.interpolate(d); err != nil {
-		return err
+func (f *file) parse(text string) error {
+	decoder := yaml.NewDecoder(strings.NewReader(text))
+	for {
+		var document yaml.Node
+		err := decoder.Decode(&document)
+		switch {
+		case errors.Is(err, io.EOF) && f.documents == nil:
+			return errors.New(notCompose)
+		case errors.Is(err, io.EOF):
+			return nil
+		case err != nil:
+			return err
+		case len(document.Content) == 0 || document.Content[0].Tag == "!!null":
+			continue
+		case document.Content[0].Kind != yaml.MappingNode:
+			return fmt.Errorf("line %d: %s", document.Content[0].Line, notCompose)
+		}
+		root := document.Content[0]
+		f.documents = append(f.documents, root)
+		if err := f.index("", root, root, 0); err != nil {
+			return err
+		}
 	}
-	if err := m.include(d, s); err != nil {
-		return err
+}
+
+// index records a node and all below it. It enforces the limits, because compose-go expands some aliases without any.
+func (f *file) index(path tree.Path, key, node *yaml.Node, depth int) error {
+	switch {
+	case len(f.values) > maxValues || f.aliases > maxAliases:
+		return fmt.Errorf("when its aliases expand, it has more than %d values or %d uses of anchors", maxValues, maxAliases)
+	case depth > maxDepth:
+		return fmt.Errorf("line %d: it nests more than %d levels, or an anchor contains itself", key.Line, maxDepth)
+	case node.Kind == yaml.AliasNode:
+		f.aliases++
+		node = node.Alias
 	}
-	maps.Copy(m.places, d.places)
-	m.order = append(m.order, d.services...)
-	for _, name := range slices.Sorted(maps.Keys(section(d.model, "services"))) {
-		if err := m.extend(d, name, s); err != nil {
+	f.values = append(f.values, value{path, key, node})
+	if node.Kind == yaml.MappingNode {
+		return f.indexEntries(path, node, depth)
+	}
+	if key.Value != mergeKey {
+		path = path.Next(tree.PathMatchList)
+	}
+	for _, element := range node.Content {
+		if err := f.index(path, element, element, depth+1); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// overlay applies a document to a model. The long syntax comes second, because its defaults must not override earlier values.
-func overlay(model mapping, d *document, dir string) (mapping, error) {
-	d.clearReplaced(model)
-	model, err := override.Merge(model, d.model)
-	if err == nil {
-		model, err = transform.Canonical(model, false)
-	}
-	if err == nil {
-		err = paths.ResolveRelativePaths(model, dir, nil)
-	}
-	if err == nil {
-		model, err = override.EnforceUnicity(model)
-	}
-	return model, errorAt(d.file, err)
-}
-
-// extend gives a service the keys of the one that it extends.
-func (m *merger) extend(d *document, name string, s scope) error {
-	services := section(d.model, "services")
-	service := section(services, name)
-	if service["extends"] == nil {
-		return nil
-	}
-	extends := section(service, "extends")
-	if extends == nil {
-		extends = mapping{"service": service["extends"]}
-	}
-	source := d
-	var err error
-	if file, isGiven := extends["file"].(string); isGiven {
-		source, err = m.readBase(file, s)
-	} else {
-		err = m.count(d.file, 1)
-	}
-	if err != nil {
-		return err
-	}
-	baseName := fmt.Sprint(extends["service"])
-	if err := m.extend(source, baseName, s); err != nil {
-		return err
-	}
-	base, exists := deepCopy(section(source.model, "services")[baseName]).(mapping)
-	if !exists {
-		return fmt.Errorf("%s: services.%s: it must exist, with keys such as image", source.file, baseName)
-	}
-	delete(service, "extends")
-	d.clearReplaced(mapping{"services": mapping{name: base}})
-	services[name], err = override.ExtendService(base, service)
-	return errorAt(d.file, err)
-}
-
-// readBase returns a file that extends names as one document. It has its own folder, but no variables of its own.
-func (m *merger) readBase(file string, s scope) (*document, error) {
-	documents, err := m.read(s.dir, file)
-	if err != nil {
-		return nil, err
-	}
-	base := &document{file: documents[0].file, model: mapping{}}
-	for _, d := range documents {
-		if err := s.interpolate(d); err != nil {
-			return nil, err
+func (f *file) indexEntries(path tree.Path, node *yaml.Node, depth int) error {
+	lines := map[string]int{}
+	for entry := range slices.Chunk(node.Content, 2) {
+		key := entry[0]
+		if first, isRepeated := lines[key.Value]; isRepeated {
+			return fmt.Errorf("line %d: the key %.40q is already defined at line %d", key.Line, key.Value, first)
 		}
-		base.replaced = append(base.replaced, d.replaced...)
-		base.model, err = overlay(base.model, d, filepath.Dir(s.path(file)))
-		if err != nil {
-			return nil, err
+		lines[key.Value] = key.Line
+		own := path
+		if key.Value != mergeKey {
+			own = path.Next(key.Value)
+		}
+		if err := f.index(own, key, entry[1], depth+1); err != nil {
+			return err
 		}
 	}
-	return base, nil
+	return nil
 }
 
-func deepCopy(value any) any {
-	switch original := value.(type) {
-	case mapping:
-		copied := make(mapping, len(original))
-		for key, element := range original {
-			copied[key] = deepCopy(element)
+// find returns the values at some patterns, such as services.*.image.
+func (f *file) find(patterns ...tree.Path) (found []value) {
+	for _, v := range f.values {
+		if v.path != "" && slices.ContainsFunc(patterns, v.path.Matches) {
+			found = append(found, v)
 		}
-		return copied
-	case []any:
-		copied := make([]any, len(original))
-		for i, element := range original {
-			copied[i] = deepCopy(element)
-		}
-		return copied
 	}
-	return value
+	return found
 }
 
-// errorAt puts a library's error on one line, after its place. It returns nil for nil.
+func (f *file) has(patterns ...tree.Path) bool { return f.find(patterns...) != nil }
+
+func (f *file) place(v value) string {
+	return fmt.Sprintf("%s:%d:%d", f.name, v.key.Line, v.key.Column)
+}
+
+// errorAt puts a library's error on one line, after its place.
 func errorAt(place string, err error) error {
-	if err == nil {
-		return nil
-	}
 	return fmt.Errorf("%s: %s", place, strings.Join(strings.Fields(err.Error()), " "))
 }

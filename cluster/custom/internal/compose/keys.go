@@ -1,6 +1,7 @@
 package compose
 
 import (
+	"fmt"
 	"maps"
 	"reflect"
 	"slices"
@@ -94,4 +95,36 @@ func suggestion(unknown string, names []string) string {
 		}
 	}
 	return ""
+}
+
+// checkKind refuses the files of another tool as a whole, because each of their keys would be a mistake in a Compose file.
+func checkKind(files []*file) error {
+	if slices.ContainsFunc(files, mayBeCompose) {
+		return nil
+	}
+	first := files[0]
+	hint := ""
+	for _, v := range first.find("*") {
+		switch key := v.path.String(); {
+		case key == "openapi" || key == "swagger":
+			return fmt.Errorf("%s: it is no Compose file, but an OpenAPI document: start with chaosctl init --from http", first.name)
+		case key == "apiVersion":
+			return fmt.Errorf("%s: it is no Compose file, but a manifest of Kubernetes", first.name)
+		case key == "services":
+			hint = ", with an image or a build for each"
+		case key != "servers" && suggestion(key, []string{"services"}) != "":
+			hint = fmt.Sprintf(", and has %.40q", key)
+		}
+	}
+	return fmt.Errorf("%s: %s%s", first.name, notCompose, hint)
+}
+
+// mayBeCompose also rejects the files of CI services and frameworks, which have services or include among keys of their own.
+func mayBeCompose(f *file) bool {
+	includesByName := f.has("include.[]") && !f.has("include.[].*")
+	if includesByName || f.has("include.[].path", "services.*.image", "services.*.build", "services.*.extends") {
+		return true
+	}
+	isForeign := func(v value) bool { return !isAmong(v.path.String(), topLevelKeys) && !isExtension(v.path.String()) }
+	return f.has("services", "include") && !slices.ContainsFunc(f.find("*"), isForeign)
 }

@@ -8,10 +8,11 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/compose-spec/compose-go/v2/consts"
+	composeloader "github.com/compose-spec/compose-go/v2/loader"
 	"github.com/compose-spec/compose-go/v2/types"
 	"github.com/go-viper/mapstructure/v2"
 
@@ -28,71 +29,43 @@ type Options struct {
 	Values   map[string]string // of variables; they win over the environment and .env
 }
 
+const maxServices = 200
+
 // mapping is a part of a file before it is decoded.
 type mapping = map[string]any
 
 // loader translates the merged model into a Project, and collects its notes and problems.
 type loader struct {
 	Options
-	dir      string // of the first file
-	name     string // of the project
-	dotEnv   map[string]string
+	dir      string              // of the first file
+	env      types.Mapping       // the variables of the main project
 	used     map[string]bool     // variables
 	places   map[string]string   // file, line and column by the path of a key
 	order    []string            // of the services
 	ignored  map[string][]string // services by key
+	copies   []fileCopy
+	merges   int
 	notes    []string
 	problems []error
 }
 
 // Load reads a project. If it can be read but not run, it comes with an error that joins all reasons.
 func Load(o Options) (p *Project, err error) {
-	defer func() { // compose-go asserts types that its schema would have checked
-		if cause := recover(); cause != nil {
-			p, err = nil, fmt.Errorf("%s: a value has the wrong type, which docker compose config finds (%v)", o.Files[0], cause)
-		}
-	}()
 	if o.Folder, err = filepath.Abs(o.Folder); err != nil {
 		return nil, err
 	}
+	defer muteLogrus()()
 	l := &loader{
 		Options: o, dir: filepath.Dir(inFolder(o.Folder, o.Files[0])),
 		used: map[string]bool{}, places: map[string]string{}, ignored: map[string][]string{},
 	}
+	defer l.closeCopies()
 	model, err := l.readModel()
 	if err != nil {
 		return nil, err
 	}
 	p = l.project(model)
 	return p, errors.Join(l.problems...)
-}
-
-// readModel merges the files. It finds the name of the project first, because each file can use that as a variable.
-func (l *loader) readModel() (model mapping, err error) {
-	l.name = filepath.Base(l.dir)
-	for _, file := range defaultEnvFiles(l.dir) {
-		l.dotEnv, err = readEnv(file, l.lookup)
-		if err != nil {
-			return nil, err
-		}
-	}
-	m := &merger{relative: l.relative, places: l.places}
-	documents, err := m.read(l.Folder, l.files()...)
-	if err != nil {
-		return nil, err
-	}
-	if err := checkKind(documents); err != nil {
-		return nil, err
-	}
-	s := scope{dir: l.dir, lookup: l.lookup, notef: l.notef}
-	for _, d := range documents {
-		name, _ := d.model["name"].(string)
-		name, _ = s.substitute(name, s.lookup) // merge reports a mistake
-		l.name = cmp.Or(name, l.name)
-	}
-	model, err = m.merge(documents, s)
-	l.order = m.order
-	return model, err
 }
 
 // files notes an override file, which Docker Compose adds unless the user names files.
@@ -105,43 +78,17 @@ func (l *loader) files() []string {
 	return l.Files
 }
 
-const projectVariable = "COMPOSE_PROJECT_NAME"
-
-// lookup returns the value of a variable, and records its use.
-func (l *loader) lookup(name string) (string, bool) {
-	l.used[name] = true
-	return l.value(name)
-}
-
-func (l *loader) value(name string) (string, bool) {
-	if value, isSet := l.Values[name]; isSet {
-		return value, true
-	}
-	if name == "PWD" { // Docker Compose usually runs in the folder of its file
-		return l.dir, true
-	}
-	if value, isSet := os.LookupEnv(name); isSet {
-		return value, true
-	}
-	value, isSet := l.dotEnv[name]
-	if !isSet && name == projectVariable {
-		return cmp.Or(strings.TrimLeft(regexp.MustCompile(`[^a-z0-9_-]`).ReplaceAllString(strings.ToLower(l.name), ""), "_-"), "compose"), true
-	}
-	return value, isSet
-}
-
 // project translates the services that are enabled.
 func (l *loader) project(model mapping) *Project {
-	p := &Project{}
-	p.Name, _ = l.value(projectVariable)
+	p := &Project{Name: l.env[consts.ComposeProjectName]}
 	l.checkTopLevel(model)
 	all, configs := section(model, "services"), map[string]types.ServiceConfig{}
 	if len(all) > maxServices {
 		l.refusef("services", "a project may have %d, also with those that do not run", maxServices)
 		return nil
 	}
-	if fromEnv, _ := l.value("COMPOSE_PROFILES"); l.Profiles == nil {
-		l.Profiles = strings.Split(strings.ReplaceAll(fromEnv, " ", ""), ",")
+	if l.Profiles == nil {
+		l.Profiles = strings.Split(strings.ReplaceAll(l.env[consts.ComposeProfiles], " ", ""), ",")
 	}
 	for _, name := range l.Skip {
 		if all[name] == nil {
@@ -180,7 +127,7 @@ func (l *loader) project(model mapping) *Project {
 func (l *loader) hiddenCredentials(p *Project) (entries []string) {
 	values := map[string]string{}
 	for _, name := range p.Variables {
-		values[name], _ = l.value(name)
+		values[name] = l.env[name]
 	}
 	inServices := secret.Detect(secret.Settings{Compose: p.Encode()}).Searched
 	byName := secret.Detect(secret.Settings{Set: values})
@@ -208,7 +155,8 @@ func (l *loader) decode(c *types.ServiceConfig, service mapping, keys ...string)
 }
 
 // decodeValue stores a part of a model in a type of compose-go.
-func decodeValue(value, target any) error {
+func decodeValue(value, target any) (err error) {
+	defer recoverWrongType(&err)
 	decoder, err := mapstructure.NewDecoder(&mapstructure.DecoderConfig{
 		Result: target, TagName: "yaml", Squash: true, WeaklyTypedInput: true, ErrorUnused: true, DecodeHook: decodeShortForm,
 	})
@@ -231,8 +179,9 @@ func decodeShortForm(from, to reflect.Value) (any, error) {
 	if keys, ok := from.Interface().(mapping); ok && to.Kind() == reflect.Struct {
 		maps.DeleteFunc(keys, func(key string, _ any) bool { return isExtension(key) })
 	}
-	if from.Kind() == reflect.String && to.Kind() == reflect.Bool {
-		return toBoolean(from.String()), nil
+	if from.Kind() == reflect.String && to.Kind() == reflect.Bool && !from.IsZero() {
+		err := composeloader.Transform(from.String(), target.Interface()) // it knows yes and no
+		return target.Elem().Interface(), err
 	}
 	return from.Interface(), nil
 }

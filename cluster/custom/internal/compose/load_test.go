@@ -172,7 +172,7 @@ func TestRefusals(t *testing.T) {
 		{"depends_on: [bd]", `unknown service "bd": did you mean db?`},
 		{"depends_on: [a]", "part of a cycle"},
 		{"depends_on: [1]", "wrong type"},
-		{"extends: a", "form a cycle"},
+		{"extends: a", "compose.yaml: Circular reference: a in compose.yaml extends a"},
 		{"env_file: none.env", "none.env"},
 		{"user: ${NOT_SET_HERE:?name one}", "NOT_SET_HERE is missing a value: name one"},
 		{"restart: sometimes", "must be no, always"},

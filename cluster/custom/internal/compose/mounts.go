@@ -39,7 +39,7 @@ func (l *loader) mounts(c types.ServiceConfig, model mapping) (all []container.M
 	}
 	inlineSize := 0
 	addFile := func(key, folder string, f types.FileReferenceConfig) {
-		m, problem := l.fileMount(f, section(model, key, f.Source))
+		m, problem := fileMount(f, section(model, key, f.Source))
 		m.Target = inFolder(folder, cmp.Or(f.Target, f.Source))
 		m.File.IsSecret = m.Kind == container.Inline && key == "secrets"
 		inlineSize += len(m.File.Content)
@@ -61,17 +61,14 @@ func (l *loader) mounts(c types.ServiceConfig, model mapping) (all []container.M
 const maxInlineSize = 64 << 10
 
 // fileMount translates a config or a secret, given its declaration.
-func (l *loader) fileMount(f types.FileReferenceConfig, declared mapping) (m container.Mount, problem string) {
+func fileMount(f types.FileReferenceConfig, declared mapping) (m container.Mount, problem string) {
 	if source, isFile := declared["file"].(string); isFile {
 		if _, err := os.Stat(source); err != nil {
 			problem = f.Source + " needs a file that exists"
 		}
 		return container.Mount{Kind: container.Bind, Source: source, ReadOnly: true}, problem
 	}
-	content, isGiven := declared["content"].(string)
-	if variable, ok := declared["environment"].(string); ok {
-		content, isGiven = l.lookup(variable)
-	}
+	content, isGiven := cmp.Or(declared[types.SecretConfigXValue], declared["content"]).(string) // compose-go has resolved environment
 	if !isGiven {
 		return m, f.Source + " needs file, content, or environment with a variable that is set; external is not supported"
 	}
