@@ -23,8 +23,20 @@ type Injection interface {
 	Heal(ctx context.Context) error
 	// Window returns the evidence so far. It is complete after Heal.
 	Window() history.FaultWindow
-	// Done returns a channel that is closed if the fault needs no more of its time. It is nil for most faults.
+}
+
+// Finisher is an Injection that may need less time than its duration.
+type Finisher interface {
+	// Done returns a channel that is closed once the fault has done its work.
 	Done() <-chan struct{}
+}
+
+// Done returns the channel of a Finisher, or else nil.
+func Done(active Injection) <-chan struct{} {
+	if f, ok := active.(Finisher); ok {
+		return f.Done()
+	}
+	return nil
 }
 
 // Active returns the Injection of a fault that is in place now. The window needs no times. It names the Nodes, and is Effective
@@ -93,9 +105,6 @@ func (i *injection) Window() history.FaultWindow {
 	}
 	return w
 }
-
-// Done implements Injection.
-func (*injection) Done() <-chan struct{} { return nil }
 
 // Heal implements Injection.
 func (i *injection) Heal(ctx context.Context) error {

@@ -59,8 +59,6 @@ type injection struct {
 	nodes []int
 }
 
-func (injection) Done() <-chan struct{} { return nil }
-
 func (i injection) Window() history.FaultWindow { return history.FaultWindow{Nodes: i.nodes} }
 
 func hit(t *testing.T, m *attach.Monitor, nodes ...int) {

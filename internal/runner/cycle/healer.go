@@ -61,7 +61,7 @@ func (h *healer) keepActive(ctx context.Context, active fault.Injection, f *sche
 			h.lasting.add(func(ctx context.Context) error { return h.heal(ctx, active, f) })
 			return nil
 		}
-	case <-active.Done():
+	case <-fault.Done(active):
 	case <-healNow:
 		h.rec.decide(string(f.purpose("healed")), "on request")
 	case <-ctx.Done():

@@ -104,8 +104,8 @@ func (i *injection) publish(w, times history.FaultWindow) {
 	i.window = w
 }
 
-// Done implements fault.Injection.
-func (i *injection) Done() <-chan struct{} { return i.foreign.Done() }
+// Done implements fault.Finisher.
+func (i *injection) Done() <-chan struct{} { return fault.Done(i.foreign) }
 
 // Window implements fault.Injection.
 func (i *injection) Window() history.FaultWindow {

@@ -147,8 +147,6 @@ func (s *script) Heal(context.Context) error {
 	return nil
 }
 
-func (*script) Done() <-chan struct{} { return nil }
-
 func (s *script) Window() history.FaultWindow {
 	if s.atHeal && !s.healed {
 		return history.FaultWindow{Nodes: s.claim.Nodes}

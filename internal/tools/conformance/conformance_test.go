@@ -90,8 +90,6 @@ type brokenInjection struct {
 	heals   int
 }
 
-func (*brokenInjection) Done() <-chan struct{} { return nil }
-
 func (b *brokenInjection) Window() history.FaultWindow { return b.window }
 
 func (b *brokenInjection) Heal(ctx context.Context) error {

@@ -89,7 +89,7 @@ func (r *run) hold(ctx context.Context) (history.FaultWindow, error) {
 	}
 	select {
 	case <-expired:
-	case <-active.Done():
+	case <-fault.Done(active):
 	case <-r.healNow:
 	case <-ctx.Done():
 	}
