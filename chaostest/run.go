@@ -126,7 +126,7 @@ func explain(result chaos.Result) string {
 	info, h, err := reports.ReadCycle(result.Dir, reports.CycleSelector{})
 	if err == nil {
 		command := fmt.Sprintf("chaosctl show %s --fault %s --cycle %d", reports.ShellQuote(result.Dir), reports.ShellQuote(info.FaultSpec), info.Cycle)
-		events := evaluation.Explain(result.Dir, info, &h, timeline.Options{Checkers: &current.registry.Checkers})
+		events := evaluation.Explain(result.Dir, info, &h, timeline.Options{Checkers: current.registry.Checkers})
 		fmt.Fprintln(&text)
 		err = reports.PrintTimeline(&text, events, reports.TimelineStyle{Lines: timelineLines, Command: command})
 	}

@@ -45,9 +45,6 @@ type Adapter struct {
 
 var _ cluster.RowReader = (*Adapter)(nil)
 
-// New returns an adapter.
-func New(o Options) *Adapter { return &Adapter{options: o} }
-
 // Command implements cluster.System.
 func (a *Adapter) Command(n cluster.NodeConfig) *exec.Cmd {
 	port := clientPort

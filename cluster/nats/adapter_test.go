@@ -7,6 +7,7 @@ import (
 	"go.uber.org/goleak"
 
 	"chaosctl/cluster/nats"
+	"chaosctl/cluster/system"
 	"chaosctl/test/systemtest"
 )
 
@@ -14,10 +15,14 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 func TestAdapter(t *testing.T) {
 	t.Parallel()
-	systemtest.Replicates(t, nats.New(nats.Options{Program: "nats-server", Timeout: 10 * time.Second}), 2)
+	systemtest.Replicates(t, open(), 2)
 }
 
 func TestReadingIsOfOneNode(t *testing.T) {
 	t.Parallel()
-	systemtest.ReadsOneNode(t, nats.New(nats.Options{Program: "nats-server", Timeout: 10 * time.Second}), 2, 600)
+	systemtest.ReadsOneNode(t, open(), 2, 600)
+}
+
+func open() *nats.Adapter {
+	return nats.Kind().Open(system.Options{Program: "nats-server", Timeout: 10 * time.Second}).(*nats.Adapter)
 }

@@ -44,9 +44,6 @@ type Adapter struct {
 
 var _ cluster.RowReader = (*Adapter)(nil)
 
-// New returns an adapter.
-func New(o Options) *Adapter { return &Adapter{options: o} }
-
 // runServer runs a sentinel that ends with the server.
 const runServer = `"$0" "$1" --sentinel & sentinel=$!; shift; "$0" "$@"; status=$?; kill $sentinel; exit $status`
 

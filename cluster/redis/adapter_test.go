@@ -7,6 +7,7 @@ import (
 	"go.uber.org/goleak"
 
 	"chaosctl/cluster/redis"
+	"chaosctl/cluster/system"
 	"chaosctl/test/systemtest"
 )
 
@@ -21,7 +22,8 @@ func TestAdapter(t *testing.T) {
 			if synchronous {
 				replicates = systemtest.ReplicatesBetweenFailovers // WAIT does not bind Sentinel
 			}
-			replicates(t, redis.New(redis.Options{Program: "redis-server", Timeout: 10 * time.Second, Synchronous: synchronous}), 2)
+			adapter := redis.Kind(synchronous).Open(system.Options{Program: "redis-server", Timeout: 10 * time.Second})
+			replicates(t, adapter.(*redis.Adapter), 2)
 		})
 	}
 }

@@ -2,22 +2,17 @@ package evaluation
 
 import (
 	"chaosctl/metrics"
-	"chaosctl/metrics/check"
 	"chaosctl/metrics/history"
 	"chaosctl/reports"
 	"chaosctl/reports/internal/judge"
 	"chaosctl/reports/timeline"
 )
 
-// Explain is timeline.New for a cycle of a stored run. It also applies the checkers that only the settings of the run name. If this
+// Explain evaluates a cycle of a stored run, and returns its timeline. It also applies the checkers that only the settings of the run name. If this
 // program lacks a checker, a failure that the cycle's record has from it stays.
 func Explain(path string, info history.CycleInfo, h *history.History, o timeline.Options) timeline.Timeline {
-	var checkers []check.Checker
-	if o.Checkers != nil {
-		checkers = *o.Checkers
-	}
 	run, _ := reports.ReadRunFacts(path) // the history explains a cycle even if the other files are damaged
-	j, _ := judge.New(run, checkers)
+	j, _ := judge.New(run, o.Checkers)
 	j.Require(h.Checkers)
 	o.Passed = &timeline.PassedKinds{}
 	for r, err := range reports.Records(path) {

@@ -80,7 +80,7 @@ func (c ownCampaign) outputs(t *testing.T, checkers []check.Checker, want metric
 		must(t, reports.WriteMetrics(&text, result.Summary))
 		must(t, json.NewEncoder(&text).Encode(result.Summary))
 	}
-	explained := evaluation.Explain(c.dir, c.info, &c.history, timeline.Options{Checkers: &checkers})
+	explained := evaluation.Explain(c.dir, c.info, &c.history, timeline.Options{Checkers: checkers})
 	if explained.Verdict != want {
 		t.Errorf("the timeline says %v, want %v", explained.Verdict, want)
 	}

@@ -6,7 +6,6 @@ import (
 
 	"chaosctl/metrics"
 	"chaosctl/metrics/check"
-	"chaosctl/metrics/history"
 	"chaosctl/reports/timeline"
 )
 
@@ -35,7 +34,7 @@ func TestOwnCheckers(t *testing.T) {
 		}
 		h := cycle()
 		h.Checkers = check.Names(checkers, "")
-		l := timeline.New(history.CycleInfo{}, h, timeline.Options{Checkers: &checkers})
+		l := explain(h, timeline.Options{Checkers: checkers})
 		decisive := slices.DeleteFunc(l.Events, func(e timeline.Event) bool { return !e.Decisive })
 		if l.Checker != "own" || otherRuns != 1 || len(decisive) != 1 || decisive[0].Kind != test.want || decisive[0].Note != "broken" {
 			t.Errorf("%s: %s has the decisive events %+v; the other checker ran %d times", name, l.Checker, decisive, otherRuns)

@@ -69,7 +69,7 @@ func TestDecisiveEventsOfWatchesAndLocks(t *testing.T) {
 	t.Parallel()
 	for name, test := range coordinationCases() {
 		checker, _ := check.Find(nil, name)
-		l := timeline.New(history.CycleInfo{}, test.history(checker.Family), timeline.Options{})
+		l := explain(test.history(checker.Family), timeline.Options{})
 		var got []time.Duration
 		for _, e := range l.Events {
 			if e.Decisive {

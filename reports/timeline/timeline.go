@@ -75,28 +75,15 @@ func failuresOf(h *history.History, verdict metrics.Verdict, findings []metrics.
 // Options select a part of a cycle. The zero value selects the key that the clearest finding names first.
 type Options struct {
 	Key      string
-	Node     string           // such as node0; only events at this node
-	Checkers *[]check.Checker // nil means check.All()
-	Passed   *PassedKinds     // of the campaign; may be nil
-	Stored   *metrics.Record  // of the cycle, with the results of its trials; may be nil
+	Node     string          // such as node0; only events at this node
+	Checkers []check.Checker // nil means check.All()
+	Passed   *PassedKinds    // of the campaign; may be nil
+	Stored   *metrics.Record // of the cycle, with the results of its trials; may be nil
 }
 
-// New evaluates a cycle and explains the finding that points at the bug most directly.
-func New(info history.CycleInfo, h *history.History, o Options) Timeline {
-	_, findings := check.EvaluateWith(o.checkers(), h)
-	return FromFindings(info, h, findings, o)
-}
-
-func (o Options) checkers() checkers {
-	if o.Checkers == nil {
-		return nil
-	}
-	return *o.Checkers
-}
-
-// FromFindings is New for a cycle that was evaluated before.
+// FromFindings explains the finding of a cycle that points at the bug most directly.
 func FromFindings(info history.CycleInfo, h *history.History, findings []metrics.Finding, o Options) Timeline {
-	all, verdict := o.checkers(), metrics.MergeFindings(findings)
+	all, verdict := checkers(o.Checkers), metrics.MergeFindings(findings)
 	t := Timeline{
 		Campaign: info.Campaign, Cycle: info.Cycle, Schedule: info.FaultSpec, Seed: info.Seed, Verdict: verdict,
 		Findings: problems(findings, verdict), Control: h.IsControl(), Key: o.Key, Events: []Event{}, Excuses: metrics.Excuses(h),

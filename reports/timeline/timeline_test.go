@@ -252,7 +252,7 @@ func TestDecisiveEvents(t *testing.T) {
 			t.Parallel()
 			h := cycle()
 			test.change(h)
-			l := timeline.New(history.CycleInfo{}, h, timeline.Options{})
+			l := explain(h, timeline.Options{})
 			if l.Checker != checker {
 				t.Errorf("the events explain %q; findings: %+v", l.Checker, l.Findings)
 			}
@@ -274,7 +274,7 @@ func TestNoteIsThatOfTheFirstFailure(t *testing.T) {
 	h := cycle()
 	h.Expectations.MaxRecovery = 45 * ms
 	h.Restarts = append(h.Restarts, history.Restart{Node: 1, Started: 500 * ms, Ready: 900 * ms, Rejoined: history.Never})
-	l := timeline.New(history.CycleInfo{}, h, timeline.Options{})
+	l := explain(h, timeline.Options{})
 	i := slices.IndexFunc(l.Events, func(e timeline.Event) bool { return e.Decisive })
 	if i < 0 || !strings.HasPrefix(l.Events[i].Note, "the agreement of the nodes took") {
 		t.Errorf("event %d is decisive, want the agreement with its own reason: %+v", i, l.Events)
@@ -288,7 +288,7 @@ func TestDecisiveNode(t *testing.T) {
 	write(h, "b", "", 0, 220*ms).Kind = history.Delete
 	write(h, "b", "2", 0, 230*ms)
 	show(h, 300*ms, []int{0, 2}, "b", "2")
-	l := timeline.New(history.CycleInfo{}, h, timeline.Options{})
+	l := explain(h, timeline.Options{})
 	var got []timeline.Shown
 	for _, e := range l.Events {
 		for _, s := range e.Shown {
@@ -349,7 +349,7 @@ func TestDecisiveMessages(t *testing.T) {
 			}
 		}
 		h.Operations[len(test.events)].ID = history.FinalRead
-		l := timeline.New(history.CycleInfo{}, h, timeline.Options{})
+		l := explain(h, timeline.Options{})
 		var got []time.Duration
 		for _, e := range l.Events {
 			if e.Decisive {
@@ -368,7 +368,7 @@ func TestLostAppend(t *testing.T) {
 	h := cycle()
 	transactions(h, `[["append",1,1]]`, `[["append",1,2]]`, `[["r",1,[1]]]`)
 	h.Operations[2].ID = history.FinalRead
-	l := timeline.New(history.CycleInfo{}, h, timeline.Options{})
+	l := explain(h, timeline.Options{})
 	var got []time.Duration
 	for _, e := range l.Events {
 		if e.Decisive {
@@ -382,7 +382,7 @@ func TestLostAppend(t *testing.T) {
 
 func TestPassedCycle(t *testing.T) {
 	t.Parallel()
-	l := timeline.New(history.CycleInfo{}, cycle(), timeline.Options{})
+	l := explain(cycle(), timeline.Options{})
 	if l.Verdict != metrics.Pass || len(l.Findings) > 0 || l.Key != "" {
 		t.Errorf("got %v, key %q, %+v", l.Verdict, l.Key, l.Findings)
 	}
@@ -403,9 +403,14 @@ func TestDeleteThatWasNeverSentIsNoEvent(t *testing.T) {
 		op := write(h, "a", "", 0, 70*ms)
 		op.Kind, op.Outcome, op.Code = history.Delete, history.Refused, code
 		show(h, 300*ms, []int{0, 1, 2}, "a")
-		l := timeline.New(history.CycleInfo{}, h, timeline.Options{})
+		l := explain(h, timeline.Options{})
 		if got := slices.ContainsFunc(l.Events, func(e timeline.Event) bool { return e.Kind == timeline.Delete }); l.Key != "a" || got != isShown {
 			t.Errorf("code %d: the story of %q shows the delete: %v, want %v", code, l.Key, got, isShown)
 		}
 	}
+}
+
+func explain(h *history.History, o timeline.Options) timeline.Timeline {
+	_, findings := check.EvaluateWith(o.Checkers, h)
+	return timeline.FromFindings(history.CycleInfo{}, h, findings, o)
 }

@@ -111,7 +111,7 @@ func bugReport(f *campaign.Failure, a *archive.Archive) (reports.BugReport, erro
 		return reports.BugReport{}, err
 	}
 	var story strings.Builder
-	t := evaluation.Explain(f.Plan.Dir, info, &h, timeline.Options{Checkers: &f.Plan.Registry.Checkers})
+	t := evaluation.Explain(f.Plan.Dir, info, &h, timeline.Options{Checkers: f.Plan.Registry.Checkers})
 	t.OtherKeys = nil // the archive has no history in which to look them up
 	if err := reports.PrintTimeline(&story, a.RedactTimeline(t), reports.TimelineStyle{Lines: reportLines}); err != nil {
 		return reports.BugReport{}, err

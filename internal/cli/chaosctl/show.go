@@ -108,7 +108,7 @@ func (env Env) showCycle(c *cli.Context, selector reports.CycleSelector, cause *
 	if err != nil {
 		return unreadableRun(run, err)
 	}
-	options := timeline.Options{Key: c.String(flagKey), Checkers: &env.Registry.Checkers}
+	options := timeline.Options{Key: c.String(flagKey), Checkers: env.Registry.Checkers}
 	if c.IsSet(flagNode) {
 		node, err := findNode(&h, c.String(flagNode))
 		if err != nil {

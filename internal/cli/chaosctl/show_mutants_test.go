@@ -14,6 +14,7 @@ import (
 	"chaosctl/internal/runner/catalog"
 	"chaosctl/internal/tools/selftest"
 	"chaosctl/metrics"
+	"chaosctl/metrics/check"
 	"chaosctl/metrics/history"
 	"chaosctl/reports"
 	"chaosctl/reports/timeline"
@@ -116,7 +117,7 @@ func recordMutant(t *testing.T, m selftest.Mutant, file string) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			keepKeys(&h, timeline.New(info, &h, timeline.Options{}))
+			keepKeys(&h, timelineOf(info, &h))
 			var encoded bytes.Buffer
 			if err := history.Encode(&encoded, info, &h); err != nil {
 				t.Fatal(err)
@@ -169,8 +170,13 @@ func TestMutantsFailByTheirHistories(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if l := timeline.New(info, &h, timeline.Options{}); l.Verdict != metrics.Fail {
+		if l := timelineOf(info, &h); l.Verdict != metrics.Fail {
 			t.Errorf("%s: verdict %v", file, l.Verdict)
 		}
 	}
+}
+
+func timelineOf(info history.CycleInfo, h *history.History) timeline.Timeline {
+	_, findings := check.Evaluate(h)
+	return timeline.FromFindings(info, h, findings, timeline.Options{})
 }

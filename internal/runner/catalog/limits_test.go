@@ -16,6 +16,7 @@ import (
 	"chaosctl/cluster/nats"
 	postgres "chaosctl/cluster/postgres/adapter"
 	"chaosctl/cluster/redis"
+	"chaosctl/cluster/system"
 )
 
 // TestEndlessAnswers lists a node of each built-in system that sends a beginning, and then repeats a text.
@@ -30,7 +31,8 @@ func TestEndlessAnswers(t *testing.T) {
 	ports := map[string]string{"ai-memory": "9077", "etcd": "2379", "redis": "6379", "nats": "4222", "postgres": "5432"}
 	adapters := map[string]cluster.System{
 		"ai-memory": aimemory.New(aimemory.Options{Timeout: time.Minute}), "etcd": etcd.New(etcd.Options{Timeout: time.Minute}),
-		"redis": redis.New(redis.Options{Timeout: time.Minute}), "nats": nats.New(nats.Options{Timeout: time.Minute}),
+		"redis":    redis.Kind(false).Open(system.Options{Timeout: time.Minute}).(*redis.Adapter),
+		"nats":     nats.Kind().Open(system.Options{Timeout: time.Minute}).(*nats.Adapter),
 		"postgres": postgres.New(postgres.Options{Timeout: time.Minute}),
 	}
 	for i, test := range []struct{ system, beginning, repeated, want string }{

@@ -75,7 +75,7 @@ func (j Judge) namesFor(family string) (names []string) {
 func (j Judge) Missing() []string { return j.missing }
 
 // Checkers returns those of this program.
-func (j Judge) Checkers() *[]check.Checker { return &j.checkers }
+func (j Judge) Checkers() []check.Checker { return j.checkers }
 
 // History evaluates a cycle. The stored findings are those of its record; they may be nil.
 func (j Judge) History(h *history.History, stored []metrics.Finding) (metrics.Verdict, []metrics.Finding) {
