@@ -39,6 +39,8 @@ type Options struct {
 	// WithoutHistograms leaves out the latencies of writes, unless gates of the campaign need them.
 	WithoutHistograms bool
 	Handle            func(recorded metrics.Verdict, evaluated metrics.Record) // receives each cycle; may be nil
+	// JudgesAgain gives a cycle of an older format the verdict of today's rules, in place of its stored one.
+	JudgesAgain bool
 	// Checkers are those of this program; nil means check.All(). A campaign that names another one cannot pass.
 	Checkers []check.Checker
 }
@@ -196,7 +198,9 @@ func (e *evaluator) evaluate(stored metrics.Record) metrics.Record {
 			return lacksChecker && d.Kind == metrics.VerdictChanged && stored.Verdict == metrics.Pass
 		})...)
 		kept := r.WithStoredVerdict(stored)
-		if kept.Verdict != r.Verdict && !lacksChecker {
+		if kept.Verdict != r.Verdict && e.options.JudgesAgain {
+			kept = r
+		} else if kept.Verdict != r.Verdict && !lacksChecker {
 			e.keptVerdicts++
 		}
 		return kept.WithDiagnoses(stored.Diagnoses)

@@ -43,21 +43,22 @@ func TestOldCycleKeepsItsVerdictUnlessItsHistoryRefutesIt(t *testing.T) {
 		change func(*metrics.Record, *history.History)
 		want   metrics.Verdict
 		isKept bool
+		today  metrics.Verdict
 	}{
 		"a failure by a rule that is gone": {func(r *metrics.Record, _ *history.History) {
 			r.Verdict = metrics.Fail
 			i := slices.IndexFunc(r.Findings, func(f metrics.Finding) bool { return f.Checker == metrics.RecoveryTimeCheck })
 			r.Findings[i] = metrics.Finding{Checker: metrics.RecoveryTimeCheck, Verdict: metrics.Fail, Gating: true, Reason: "a partial outage"}
-		}, metrics.Fail, true},
+		}, metrics.Fail, true, metrics.Pass},
 		"a pass that today needs more evidence": {func(_ *metrics.Record, h *history.History) {
 			h.Expectations.MinContained = len(h.Operations) + 1
-		}, metrics.Pass, true},
+		}, metrics.Pass, true, metrics.Inconclusive},
 		"a pass whose history has lost all rows": {func(_ *metrics.Record, h *history.History) {
 			for i := range h.Observations {
 				h.Observations[i].Rows = nil
 			}
-		}, metrics.Fail, false},
-		"a pass whose history was interrupted": {func(_ *metrics.Record, h *history.History) { h.Interrupted = true }, metrics.Inconclusive, false},
+		}, metrics.Fail, false, metrics.Fail},
+		"a pass whose history was interrupted": {func(_ *metrics.Record, h *history.History) { h.Interrupted = true }, metrics.Inconclusive, false, metrics.Inconclusive},
 	} {
 		dir := writeOldCampaign(t, test.change)
 		report, result := evaluation.Verify(dir, evaluation.Options{})
@@ -67,6 +68,9 @@ func TestOldCycleKeepsItsVerdictUnlessItsHistoryRefutesIt(t *testing.T) {
 		}
 		if len(result.Differences) == 0 || result.Differences[0].Kind != metrics.VerdictChanged {
 			t.Errorf("%s: the differences %v lack today's verdict", name, result.Differences)
+		}
+		if again, _ := evaluation.Verify(dir, evaluation.Options{JudgesAgain: true}); again.Verdict != test.today {
+			t.Errorf("%s: judged again, got %v, want %v: %q", name, again.Verdict, test.today, again.Reasons)
 		}
 		info, h, err := reports.ReadHistory(historyPath(dir, 1))
 		must(t, err)

@@ -57,7 +57,7 @@ func (env Env) check(c *cli.Context) error {
 	var runs []evaluatedRun
 	var verdicts []metrics.Verdict
 	for _, path := range c.Args().Slice() {
-		run, err := env.evaluateRun(path)
+		run, err := env.evaluateRun(path, evaluation.Options{JudgesAgain: true})
 		if err != nil {
 			return unreadableRun(path, err)
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"chaosctl/reports"
+	"chaosctl/reports/evaluation"
 )
 
 const flagFormat = "format"
@@ -80,7 +81,7 @@ func (env Env) export(c *cli.Context) error {
 	if c.IsSet(flagCycle) || c.IsSet(flagFault) {
 		return usageError("--%s and --%s need --%s %s or %s", flagCycle, flagFault, flagFormat, formatJepsen, formatArchive)
 	}
-	run, err := env.evaluateRun(c.Args().First())
+	run, err := env.evaluateRun(c.Args().First(), evaluation.Options{})
 	if err != nil {
 		return unreadableRun(c.Args().First(), err)
 	}
