@@ -1,6 +1,10 @@
 # Only linters that find bugs or enforce a rule of this project are enabled.
 version: "2"
 
+run:
+  # These tags add the tests of all stages.
+  build-tags: [integration, e2e, long, realclients]
+
 linters:
   default: standard
   enable:

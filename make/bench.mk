@@ -3,7 +3,7 @@
 # Run the benchmarks of all packages.
 .PHONY: bench
 bench:
-	@go test -run '^$$' -bench . -benchmem ./...
+	@go test -tags integration,e2e -run '^$$' -bench . -benchmem ./...
 
 # Flags of the benchmarks below, such as BENCH='--rounds 1'.
 BENCH :=

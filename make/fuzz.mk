@@ -12,9 +12,10 @@ FUZZ      = cd $(PACKAGE) && "$(FUZZERS)/$(PACKAGE).test" -test.run '^$$' -test.
 	-test.fuzzcachedir "$$(go env GOCACHE)/fuzz/chaosctl/$(PACKAGE)"
 
 .PHONY: build-fuzzers
+build-fuzzers: TAGS := integration
 build-fuzzers:
 	@for package in $$(git grep -lE '^func Fuzz[A-Za-z]+' | xargs dirname | sort -u); do \
-		CGO_ENABLED=0 go test $(NO_VET) $(BUILD_FLAGS) -gcflags '$(FUZZCOVER:%=%=)-d=libfuzzer' -ldflags=-w -c -o "$(FUZZERS)/$$package.test" "./$$package"; \
+		CGO_ENABLED=0 go test $(TEST_FLAGS) -gcflags '$(FUZZCOVER:%=%=)-d=libfuzzer' -ldflags=-w -c -o "$(FUZZERS)/$$package.test" "./$$package"; \
 	done
 
 # Run each fuzz test for FUZZTIME (2s), one per processor.

@@ -53,9 +53,10 @@ TRIALS := 200
 
 # Check in TRIALS (200) random accidents that an existing service and its hosts end as they began.
 .PHONY: test-accidents
+test-accidents: TAGS := e2e,long
 test-accidents: NEEDS += nft sshd ip pgrep curl systemd-analyze
 test-accidents: deps $(GOTESTSUM)
-	@CHAOSCTL_E2E_ACCIDENTS=$(TRIALS) CGO_ENABLED=0 $(GOTESTSUM) --format testname -- -count 1 $(NO_VET) $(BUILD_FLAGS) -parallel 4 $(TIMEOUT) ./test/e2e -run TestAccidents
+	@CHAOSCTL_E2E_ACCIDENTS=$(TRIALS) CGO_ENABLED=0 $(GOTESTSUM) --format testname -- $(TEST_FLAGS) -parallel 4 ./test/e2e -run TestAccidents
 
 RUNTIMES := go java tokio uvloop node
 
@@ -108,35 +109,39 @@ $(CLIENTS)/installed: $(addprefix test/realclients/testdata/,requirements.txt pa
 
 # Run real client libraries through the proxy, and compare its names with the servers' logs. Needs Node.js 20 and micromamba.
 .PHONY: test-protocols
+test-protocols: TAGS := realclients
 test-protocols: NEEDS = python3 python3-venv npm openssl nginx initdb mariadbd redis-server rabbitmq-server nats-server $(call missing_packages,kafka)
 test-protocols: deps build $(CLIENTS)/installed
 	@examples/systems/kafka/install
 	@examples/systems/from-conda-forge mongodb 8.3.7
 	@examples/systems/from-conda-forge mysql 8.4.2
 	@PATH="$(CLIENTS)/bin:$$PATH:/usr/sbin:$$(printf '%s\n' /usr/lib/postgresql/*/bin | tail -n 1)" NODE_PATH="$(CLIENTS)/node_modules" CGO_ENABLED=0 \
-		go test -count 1 -v $(NO_VET) -trimpath -tags realclients ./test/realclients
+		go test $(TEST_FLAGS) -v ./test/realclients
 
 # Install the Antithesis SDKs for Go and Python, and check that campaigns read their assertions.
 .PHONY: test-assertions
+test-assertions: TAGS := e2e
 test-assertions: NEEDS += python3 python3-venv
 test-assertions: deps
-	@CHAOSCTL_E2E_SDKS=1 CGO_ENABLED=0 go test -count 1 -v $(NO_VET) $(BUILD_FLAGS) $(TIMEOUT) ./test/e2e -run 'TestServiceAssertions$$'
+	@CHAOSCTL_E2E_SDKS=1 CGO_ENABLED=0 go test $(TEST_FLAGS) -v ./test/e2e -run 'TestServiceAssertions$$'
 
 # make test-long judges the first 5,000 of these services.
 JUDGE := -seeds 200000
 
 # Compare the verdicts of 200,000 simulated services with the truth.
 .PHONY: test-judge
+test-judge: TAGS := long
 test-judge:
-	@GOGC=800 CGO_ENABLED=0 go test $(NO_VET) $(BUILD_FLAGS) ./test/simservice -count 1 -v -timeout 24h $(JUDGE)
+	@GOGC=800 CGO_ENABLED=0 go test $(TEST_FLAGS) -timeout 24h ./test/simservice -v $(JUDGE)
 
 # make test-e2e runs the first few of these campaigns. For a busy host: make test-liveness LIVENESS='-seeds 20 -busy 8'.
 LIVENESS := -seeds 150
 
 # Compare the verdicts on 150 real services, drawn from seeds, with their own records.
 .PHONY: test-liveness
+test-liveness: TAGS := e2e
 test-liveness: deps
-	@CGO_ENABLED=0 go test $(NO_VET) $(BUILD_FLAGS) ./test/drawnservice -count 1 -v $(TIMEOUT) $(LIVENESS)
+	@CGO_ENABLED=0 go test $(TEST_FLAGS) ./test/drawnservice -v $(LIVENESS)
 
 # A regular expression for the files in test/bugs to replay, such as BUGS='paused|nats'. The first word of a name is its system.
 BUGS := .

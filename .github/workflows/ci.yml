@@ -37,7 +37,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [test-sweeps, test-releases, test-race, test-examples, test-sdk, simulate, fuzz]
+        part: [test-sweeps, compat, test-race, test-sdk, simulate, fuzz]
     steps:
       - uses: actions/checkout@v5
         with:

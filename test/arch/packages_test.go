@@ -63,7 +63,8 @@ func (p pkg) sourcePaths() []string {
 
 // goList runs once for all tests, because it takes a second.
 var goList = sync.OnceValues(func() ([]byte, error) {
-	list := exec.Command("go", "list", "-e", "-json=ImportPath,Name,Dir,GoFiles,TestGoFiles,XTestGoFiles,Imports,Deps,TestImports,XTestImports", "./...")
+	list := exec.Command("go", "list", "-e", "-tags=integration,e2e,long",
+		"-json=ImportPath,Name,Dir,GoFiles,TestGoFiles,XTestGoFiles,Imports,Deps,TestImports,XTestImports", "./...")
 	list.Dir = filepath.Join("..", "..")
 	list.Stderr = os.Stderr
 	return list.Output()

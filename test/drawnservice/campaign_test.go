@@ -155,7 +155,7 @@ func readClaims(path string) (claims []string, _ error) {
 }
 
 func (c *campaign) String() string {
-	command := fmt.Sprintf("go test ./test/drawnservice -count 1 -v -artifacts -first %d -seeds 1 -busy %d", c.shape.seed, *busy)
+	command := fmt.Sprintf("go test -tags e2e ./test/drawnservice -count 1 -v -artifacts -first %d -seeds 1 -busy %d", c.shape.seed, *busy)
 	if *chaosctl != "" {
 		command += " -chaosctl " + *chaosctl
 	}

@@ -1,4 +1,4 @@
-// Package needs skips the tests that a host forbids. It asks unshare(1), so that a bug in chaosctl cannot skip its own tests.
+// Package needs skips long tests, and those that a host forbids. It asks unshare(1), so that a bug in chaosctl cannot skip its own tests.
 // make test counts the skipped tests by their reasons.
 package needs
 
@@ -21,6 +21,14 @@ func IsRoot() bool { return os.Geteuid() == 0 && canUnshare() }
 
 // HasNamespaces reports whether the host allows a sandbox.
 func HasNamespaces() bool { return IsRoot() || canUnshare("--map-root-user") }
+
+// Long skips a test or subtest unless go test has the build tag long, as in "make test-long".
+func Long(tb testing.TB) {
+	tb.Helper()
+	if !hasLongTag {
+		tb.Skip("needs the build tag long") // .ci/skipped-tests accepts only this reason
+	}
+}
 
 // Root skips a test unless IsRoot.
 func Root(tb testing.TB) {

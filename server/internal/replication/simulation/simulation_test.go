@@ -78,7 +78,7 @@ func explain(c Config, steps []Step) string {
 	var events strings.Builder
 	err := run(c, steps, tracer{log: func(format string, args ...any) { fmt.Fprintf(&events, format+"\n", args...) }})
 	return fmt.Sprintf("seed %d fails: %v\n%+v, events:\n%s\nTo repeat the shortest history that fails:\n"+
-		"go test ./server/internal/replication/simulation -run Histories -v -seed %d -history '\n%s'",
+		"go test -tags integration,long ./server/internal/replication/simulation -run Histories -v -seed %d -history '\n%s'",
 		c.Seed, err, c, events.String(), c.Seed, format(steps))
 }
 

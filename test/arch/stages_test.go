@@ -1,36 +1,12 @@
 package arch_test
 
 import (
-	"path/filepath"
+	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 )
-
-// TestLongTestsAreUnambiguous checks the list of "make test-long". It applies to all packages, so a test with the name of a long one
-// would leave "make test" unnoticed.
-func TestLongTestsAreUnambiguous(t *testing.T) {
-	t.Parallel()
-	declaration := regexp.MustCompile(`(?m)^func (Test\w+)\(`)
-	packagesOf := map[string][]string{}
-	for _, p := range listPackages(t) {
-		for _, file := range slices.Concat(p.TestGoFiles, p.XTestGoFiles) {
-			for _, match := range declaration.FindAllStringSubmatch(readFile(t, filepath.Join(p.Dir, file)), -1) {
-				packagesOf[match[1]] = append(packagesOf[match[1]], p.path())
-			}
-		}
-	}
-	for line := range strings.SplitSeq(readFile(t, "../long-tests.txt"), "\n") {
-		if line == "" || strings.HasPrefix(line, "#") {
-			continue
-		}
-		name, _, _ := strings.Cut(line, "/")
-		if packages := packagesOf[name]; len(packages) != 1 {
-			t.Errorf("test/long-tests.txt names %q, which is in the packages %q: want exactly one", name, packages)
-		}
-	}
-}
 
 func TestWorkflowRunsEachLongPart(t *testing.T) {
 	t.Parallel()
@@ -68,4 +44,31 @@ func readMakefiles(t *testing.T) string {
 		text.WriteString(readFile(t, file))
 	}
 	return text.String()
+}
+
+// TestMarksAreKnown finds a misspelled mark. With it, a file would leave all stages unnoticed, or a package would lose the race detector.
+func TestMarksAreKnown(t *testing.T) {
+	t.Parallel()
+	known := []string{"//go:build integration", "//go:build e2e", "//go:build realclients", "//ci:race always", "//ci:race never"}
+	mark := regexp.MustCompile(`(?m)^//(?:go:build|ci:).*`)
+	for _, file := range trackedFiles(t, "*_test.go") {
+		for _, line := range mark.FindAllString(readFile(t, file), -1) {
+			if !slices.Contains(known, line) {
+				t.Errorf("%s: no stage knows the mark %q: use one of %q, or needs.Long", file, line, known)
+			}
+		}
+	}
+}
+
+func TestHelpFitsOneScreen(t *testing.T) {
+	t.Parallel()
+	help, err := exec.Command("make", "--no-print-directory", "-C", "../..", "help").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	lines := slices.Collect(strings.Lines(string(help)))
+	isWide := func(line string) bool { return len(strings.TrimSuffix(line, "\n")) > 100 }
+	if len(lines) > 40 || slices.ContainsFunc(lines, isWide) || !strings.Contains(string(help), " test-e2e ") {
+		t.Errorf("want at most 40 lines of 100 columns, with test-e2e:\n%s", help)
+	}
 }
