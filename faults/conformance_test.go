@@ -58,6 +58,7 @@ func needsSandbox(name string) bool {
 }
 
 func TestConformanceOnProcesses(t *testing.T) {
+	needs.Long(t)
 	for _, text := range []string{
 		"clock_skew",
 		"clock_skew(node=1,offset=-1h,drift=100ms)",

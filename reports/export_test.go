@@ -17,6 +17,7 @@ import (
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/reports"
+	"chaosctl/test/needs"
 )
 
 // gated adds a gate that is met, one that is missed, and one without data.
@@ -201,6 +202,7 @@ func TestMarkdownLeavesOutDetails(t *testing.T) {
 
 // TestMetricsAreValid lets Prometheus check the metrics of all kinds of campaigns.
 func TestMetricsAreValid(t *testing.T) {
+	needs.Long(t)
 	promtool, err := exec.LookPath("promtool")
 	if err != nil {
 		t.Fatalf("this test needs the program promtool, on Debian: apt-get install prometheus: %v", err)

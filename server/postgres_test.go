@@ -8,12 +8,14 @@ import (
 	"strings"
 	"testing"
 
+	"chaosctl/test/needs"
 	"chaosctl/test/postgres"
 )
 
 // TestPostgresNode replicates between two nodes with files and one with a PostgreSQL database. Each of them misses writes and
 // deletions while it is stopped.
 func TestPostgresNode(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	const password = "s3cret" // which the server does not check
 	url := postgres.Start(t).NewDatabase(t, "node")

@@ -8,11 +8,13 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"chaosctl/test/needs"
 	"chaosctl/test/postgres"
 )
 
 // TestUpdateMeetsRename has two nodes that need one copy change memories while the other one is down. One of them renames the memories.
 func TestUpdateMeetsRename(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	database := postgres.Start(t)
 	for _, name := range []string{"sqlite", "postgres"} {

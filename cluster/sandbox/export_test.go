@@ -1,3 +1,5 @@
+//go:build integration
+
 package sandbox
 
 // Unexported names for the tests in sandbox_test.

@@ -1,3 +1,6 @@
+// These tests compute a lot in one goroutine.
+//ci:race never
+
 package site_test
 
 import (

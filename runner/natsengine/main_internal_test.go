@@ -1,3 +1,6 @@
+// The detector would compile the NATS server for minutes.
+//ci:race never
+
 package natsengine
 
 import (

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"chaosctl/test/needs"
 )
 
 // completionTest is a command line and the expected completions of its last word.
@@ -138,6 +140,7 @@ func (c completer) complete(t *testing.T, words []string) string {
 
 // TestCompletions uses every installed shell. Bash is required.
 func TestCompletions(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	for shell := range shellArguments() {
 		t.Run(shell, func(t *testing.T) {
@@ -155,6 +158,7 @@ func TestCompletions(t *testing.T) {
 
 // TestCompleteFiles checks where the scripts offer file names. Bash does so whenever there is no other completion.
 func TestCompleteFiles(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	for _, shell := range []string{"elvish", "fish", "zsh"} {
 		if _, err := exec.LookPath(shell); err != nil {

@@ -7,11 +7,13 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"chaosctl/server"
+	"chaosctl/test/needs"
 	"chaosctl/test/postgres"
 )
 
 // TestMigrateAfterKill kills a migration while PostgreSQL creates the indexes, and repeats it at once.
 func TestMigrateAfterKill(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	d, to := newTestDir(t), postgres.Start(t).NewDatabase(t, "to")
 	d.store(t, "one")

@@ -5,11 +5,13 @@ import (
 	"strings"
 	"testing"
 
+	"chaosctl/test/needs"
 	"chaosctl/test/postgres"
 )
 
 // TestPostgres runs commands on a PostgreSQL database. None may print its password.
 func TestCommandsOnPostgres(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	const password = "s3cret" // which the server does not check
 	server := postgres.Start(t)

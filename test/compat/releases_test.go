@@ -1,6 +1,12 @@
+//go:build e2e
+
 package compat_test
 
-import "testing"
+import (
+	"testing"
+
+	"chaosctl/test/needs"
+)
 
 // releases lists the released commits, oldest first. To add one, append a line and run "make compat".
 func releases() []release {
@@ -34,8 +40,12 @@ type release struct {
 func TestReleases(t *testing.T) {
 	t.Parallel()
 	current := buildPrograms(t, root)
+	newest := releases()[len(releases())-1]
 	for _, r := range releases() {
 		t.Run(r.commit, func(t *testing.T) {
+			if r != newest {
+				needs.Long(t)
+			}
 			t.Parallel()
 			old := buildPrograms(t, checkOut(t, r.commit))
 			run := func(name string, applies bool, check func(t *testing.T, old, current programs)) {
@@ -46,9 +56,9 @@ func TestReleases(t *testing.T) {
 					})
 				}
 			}
-			isNewest := r == releases()[len(releases())-1] // its manual and its examples are the contract
+			isNewest := r == newest // its manual and its examples are the contract
 			run("manual", isNewest, checkManual)
-			run("examples", isNewest, checkExamples)
+			run("examples", isNewest, long(checkExamples))
 
 			run("migrations", true, checkMigrations)
 			run("sqlite", true, checkSQLite)
@@ -60,11 +70,11 @@ func TestReleases(t *testing.T) {
 			run("failed_campaign", true, checkFailedCampaign)
 			run("interrupted_campaign", true, checkInterruptedCampaign)
 			run("release_gate", old.hasCommand(t, "chaosctl", "campaign"), checkReleaseGate)
-			run("descriptions", old.hasCommand(t, "chaosctl", "init"), checkDescriptions)
+			run("descriptions", old.hasCommand(t, "chaosctl", "init"), long(checkDescriptions))
 			run("pages", old.hasCommand(t, "chaosctl", "serve"), checkPages)
 
 			isExtensible := old.hasCommand(t, "chaosctl", "plugin") // all of these came with the same release
-			run("plugins", isExtensible, checkPlugins)
+			run("plugins", isExtensible, long(checkPlugins))
 			run("plugin_protocol", isExtensible, checkPluginProtocol)
 			run("clients", isNewest, checkClients)
 			run("transactions", isExtensible, checkHistories("append"))
@@ -75,14 +85,14 @@ func TestReleases(t *testing.T) {
 			run("workers", isExtensible, checkWorkers)
 
 			run("search", r.hasImages, checkSearch)
-			run("application", r.hasImages, checkApplication)
+			run("application", r.hasImages, long(checkApplication))
 			run("compose", r.hasImages, checkCompose)
 			run("image_cache", r.hasImages, checkImageCache)
 			run("container_journals", r.hasImages, checkContainerJournals)
 
 			run("reproducers", r.hasReproducers, checkReproducers)
 			run("profile", r.hasReproducers, checkProfile)
-			run("login", r.hasReproducers, checkNotes("notes.yaml"))
+			run("login", r.hasReproducers, long(checkNotes("notes.yaml")))
 			run("drivers", r.hasReproducers, checkNotes("notes_driven.yaml"))
 			run("watches", r.hasReproducers, checkCoordinator("watch"))
 			run("locks", r.hasReproducers, checkCoordinator("lock"))
@@ -95,19 +105,19 @@ func TestReleases(t *testing.T) {
 			run("disk_model", r.hasChains, checkPowerCut("model", "plain"))
 			run("recording", r.hasChains, checkRecording)
 			run("archive", r.hasChains, checkArchive)
-			run("loss_in_chain", r.hasChains, checkLossInChain)
-			run("early_invariant", r.hasChains, checkEarlyInvariant)
-			run("proof_of_fix", r.hasChains, checkProofOfFix)
+			run("loss_in_chain", r.hasChains, long(checkLossInChain))
+			run("early_invariant", r.hasChains, long(checkEarlyInvariant))
+			run("proof_of_fix", r.hasChains, long(checkProofOfFix))
 
 			run("http_request", r.hasRequests, checkRequest("http", "POST /charges/*"))
-			run("redis_request", r.hasRequests, checkRequest("redis", "RPUSH charges"))
+			run("redis_request", r.hasRequests, long(checkRequest("redis", "RPUSH charges")))
 			run("exchange", r.hasRequests, checkRequest("unknown", "exchange 3"))
-			run("whole_life", r.hasRequests, checkWholeLife("unsynced-reopening"))
-			run("single_errors", r.hasRequests, checkWholeLife("spoiled-stop"))
+			run("whole_life", r.hasRequests, long(checkWholeLife("unsynced-reopening")))
+			run("single_errors", r.hasRequests, long(checkWholeLife("spoiled-stop")))
 			run("command_result", r.hasRequests, checkCommandResult)
 			run("up_python", isNewest, checkUpFromPython)
 			run("up_http", isNewest, checkUpFromHTTP)
-			run("up_go", isNewest, checkUpFromGo)
+			run("up_go", isNewest, long(checkUpFromGo))
 
 			run("guilty_request", r.hasRoles, checkGuiltyRequest)
 			run("roles", r.hasRoles, checkRoles)
@@ -117,5 +127,13 @@ func TestReleases(t *testing.T) {
 			run("migration_result", r.hasRoles, checkSweep(migrateInSteps, migrateAtOnce, "--system", "postgres", "--fault", "kill"))
 			run("stored_credentials", r.hasRoles, checkStoredCredentials)
 		})
+	}
+}
+
+// long marks a check that compiles this tree again, waits for long limits, runs many cycles or varies another check.
+func long(check func(t *testing.T, old, current programs)) func(t *testing.T, old, current programs) {
+	return func(t *testing.T, old, current programs) {
+		needs.Long(t)
+		check(t, old, current)
 	}
 }

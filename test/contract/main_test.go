@@ -1,3 +1,8 @@
+//go:build integration
+
+// The code under test runs in other processes.
+//ci:race never
+
 package contract
 
 import (

@@ -1,3 +1,5 @@
+//go:build integration
+
 package contract
 
 import (
@@ -5,11 +7,13 @@ import (
 	"path/filepath"
 	"testing"
 
+	"chaosctl/test/needs"
 	"chaosctl/test/postgres"
 )
 
 // TestKilledMigration kills migrations at random times. The same command must complete each of them.
 func TestKilledMigration(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	const memories = 500
 	n := newSeededNode(t, memories)

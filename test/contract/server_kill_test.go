@@ -1,3 +1,5 @@
+//go:build integration
+
 package contract
 
 import (
@@ -9,6 +11,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"chaosctl/test/needs"
 )
 
 // titleState has the possible contents of a title that one writer changes. Empty content means no memory.
@@ -23,6 +27,7 @@ type titleState struct {
 // restart, it must have every acknowledged write, and nothing that was never sent. CHAOSCTL_KILLS sets the number
 // of kills.
 func TestServerKillUnderLoad(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	n := newNode(t)
 	seed := rand.Uint64()

@@ -1,3 +1,5 @@
+//go:build integration
+
 package contract
 
 import (
@@ -16,6 +18,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"chaosctl/test/needs"
 )
 
 var (
@@ -27,6 +31,7 @@ var (
 // TestSoak writes to a cluster while it kills, stops and separates nodes at random. Then all nodes must have what clients
 // were told.
 func TestSoak(t *testing.T) {
+	needs.Long(t)
 	seed := *soakSeedFlag
 	if seed == 0 {
 		seed = rand.Uint64()

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package deploy_test
 
 import (
@@ -7,6 +9,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"chaosctl/test/needs"
 )
 
 // shellCode is a valid file name. A shell that evaluates it creates the file "evaluated".
@@ -36,6 +40,7 @@ func (r *ciRunner) wantArtifact(t *testing.T, pattern, text string) {
 }
 
 func TestCIJobs(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	const title = "Acknowledged writes are lost"
 	for service, run := range map[string]func(*ciRunner, *testing.T, string, map[string]string){

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package deploy_test
 
 import (
@@ -12,6 +14,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"chaosctl/test/needs"
 )
 
 // publicFolder returns a temporary folder that every user may enter.
@@ -172,6 +176,7 @@ func installUpgradeAndRemove(t *testing.T, old, current string) {
 
 // TestInstallFromAClone installs the last commit, and upgrades it to a newer one. The programs must not need the clone.
 func TestInstallFromAClone(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	repository, err := filepath.Abs("../..")
 	if err != nil {

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -7,6 +9,7 @@ import (
 	"testing"
 
 	"chaosctl/metrics"
+	"chaosctl/test/needs"
 )
 
 // orderServer keeps its orders in the file that it is given. Its list begins with markup and an escape sequence.
@@ -47,6 +50,7 @@ chaos_client.serve(Client)
 `
 
 func TestInvariantWithEachKindOfOperation(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	for name, operations := range map[string]string{
 		"command": `operations: {order: {command: "curl -sf --noproxy * -X PUT -d x {{.Host}}:8080/{{.Key}}"}}`,

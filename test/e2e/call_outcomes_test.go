@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -7,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"chaosctl/test/needs"
 )
 
 func runOutcomes(t *testing.T, bug, schedule string) result {
@@ -36,6 +40,7 @@ func TestOutcomesOfCalls(t *testing.T) {
 	}
 	for bug, schedule := range schedules {
 		t.Run(bug, func(t *testing.T) {
+			needs.Long(t)
 			t.Parallel()
 			r := runOutcomes(t, bug, schedule)
 			r.wantStatus(t, 1)
@@ -53,6 +58,7 @@ func TestOutcomesOfCalls(t *testing.T) {
 }
 
 func TestSQLitePassesAnErrorAtEachStep(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	steps := []string{
 		"call=open,file=*-journal", "call=write,file=*-journal", "short=true,file=*-journal", "call=sync,file=*-journal",
@@ -68,6 +74,7 @@ func TestSQLitePassesAnErrorAtEachStep(t *testing.T) {
 }
 
 func TestFailureThatNeedsAHookIsNotThatOfTheService(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	needRoot(t)
 	const note = "ran again without it"

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -9,6 +11,7 @@ import (
 
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
+	"chaosctl/test/needs"
 )
 
 // faultNames lists the faults that a user can inject.
@@ -40,6 +43,9 @@ func TestMemoryServerPasses(t *testing.T) {
 		cycles := countFromEnv(t, "CHAOSCTL_E2E_CYCLES", 2-i) // one user shows that a fault works again in the same sandbox
 		for _, fault := range faultNames(t, u) {
 			t.Run(u.String()+"/"+fault, func(t *testing.T) {
+				if i > 0 { // the first user has run each fault
+					needs.Long(t)
+				}
 				t.Parallel()
 				r := chaosctl(t, u, passingRun(fault, cycles)...)
 				r.wantStatus(t, 0)
@@ -132,6 +138,7 @@ func wantCoverage(t *testing.T, r metrics.Record) {
 
 // TestAnotherServerPasses runs every fault against a server that shares no code with the memory server.
 func TestAnotherServerPasses(t *testing.T) {
+	needs.Long(t)
 	cycles := countFromEnv(t, "CHAOSCTL_E2E_CYCLES", 1)
 	for _, fault := range faultNames(t, currentUser()) {
 		t.Run(fault, func(t *testing.T) {
@@ -148,6 +155,7 @@ func TestAnotherServerPasses(t *testing.T) {
 
 // TestSlowServerPasses runs faults against a slow server in another language. Slowness is not a violation.
 func TestSlowServerPasses(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	path := script(t, "exec python3 "+absolute(t, "../slowserver/slowserver.py")+` "$@"`)
 	for _, fault := range []string{"kill_primary_mid_write", "partition", "pause"} {

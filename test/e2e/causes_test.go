@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -6,6 +8,7 @@ import (
 	"testing"
 
 	"chaosctl/metrics"
+	"chaosctl/test/needs"
 )
 
 func newCausesProject(t *testing.T) project {
@@ -79,6 +82,7 @@ func TestReportsShowTheSmallestCase(t *testing.T) {
 }
 
 func TestShowTellsTheOutcomesOfCalls(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	for fault, phrases := range map[string][]string{
 		"disk_error(call=sync,file=journal,count=1,for=300ms) then power_cut": {"sync of journal failed with EIO", "its failed syncs lost up to"},

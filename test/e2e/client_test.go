@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -7,6 +9,7 @@ import (
 	"testing"
 
 	"chaosctl/metrics"
+	"chaosctl/test/needs"
 )
 
 // putFile writes a file of the workspace.
@@ -70,6 +73,7 @@ func TestBrokenClient(t *testing.T) {
 
 // TestCompareAndSet tests a store whose only possible bug is in its compare-and-set.
 func TestCompareAndSet(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	const (
 		common = `vars: {mode: correct}

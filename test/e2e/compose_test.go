@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -9,9 +11,11 @@ import (
 	"testing"
 
 	"chaosctl/metrics"
+	"chaosctl/test/needs"
 )
 
 func TestCompose(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	needRoot(t)
 	dir := t.TempDir()

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -7,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"chaosctl/test/needs"
 )
 
 // composeCase is a project around the service store, which runs a script and then its server.
@@ -106,6 +110,7 @@ func composeCases() map[string]composeCase {
 }
 
 func TestComposeVerdicts(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	needRoot(t)
 	images := imageWorkspace(t, 0).dir

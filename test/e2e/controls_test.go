@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -9,6 +11,7 @@ import (
 
 	"chaosctl/internal/tools/checksystem"
 	"chaosctl/metrics"
+	"chaosctl/test/needs"
 )
 
 const (
@@ -146,6 +149,7 @@ func TestSingleReadsConfirmTheFinalList(t *testing.T) {
 }
 
 func TestReplayWithoutAChangeClaimsNoFix(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	p := newProject(t, "forgets")
 	// The bug is in a file that the description does not name, like a system library.
@@ -168,6 +172,7 @@ func TestReplayWithoutAChangeClaimsNoFix(t *testing.T) {
 }
 
 func TestBlindDescriptionIsNoFix(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	p := newOrders(t, ordersAsApplication)
 	found := p.killOrders(1, "--set", "variant=forgets")

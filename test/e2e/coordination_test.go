@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -8,6 +10,7 @@ import (
 	"testing"
 
 	"chaosctl/metrics"
+	"chaosctl/test/needs"
 )
 
 const coordinatorRecipe = "../../examples/systems/coordinator/"
@@ -65,6 +68,7 @@ func TestCorrectWatchesAndLocksPass(t *testing.T) {
 }
 
 func TestEachRuleOfWatchesAndLocksHasABrokenService(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	for _, test := range []struct{ bug, workload, checker string }{
 		{"invents", "watch", "watch_phantoms"},
@@ -101,6 +105,7 @@ func TestEachRuleOfWatchesAndLocksHasABrokenService(t *testing.T) {
 
 // One of three nodes differs from its first start on.
 func TestWritersOweWatchesAndLocks(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	for _, test := range []struct {
 		bug, workload string
@@ -130,6 +135,7 @@ func TestWritersOweWatchesAndLocks(t *testing.T) {
 
 // The watcher that stays connected gets every event.
 func TestFeedMustServeWatchersThatFellBehind(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	for _, bug := range []string{"backlog_hangs", "backlog_ends"} {
 		r := runOnce(t, coordinator(t, bug), "watch", "none", "--max-recovery", "4s")

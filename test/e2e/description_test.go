@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -9,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"unicode/utf16"
+
+	"chaosctl/test/needs"
 )
 
 func (w workspace) writeText(t *testing.T, name, text string) {
@@ -50,6 +54,7 @@ func TestFaultFile(t *testing.T) {
 }
 
 func TestBrokenDescribedFaults(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	for name, test := range map[string]struct {
 		fault  string

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -20,6 +22,7 @@ func needRoot(t *testing.T) {
 
 // TestDiskFaults shows each disk fault a store that is broken in the matching way, and a correct one.
 func TestDiskFaults(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	needRoot(t)
 	for _, test := range []struct {
@@ -57,6 +60,7 @@ func TestDiskFaults(t *testing.T) {
 
 // TestServerSurvivesFailedSyncs cuts the power after errors, at which the kernel forgets what the log had not synced.
 func TestServerSurvivesFailedSyncs(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	needRoot(t)
 	chaosctl(t, 0, "run", "--cycles", "2",
@@ -66,6 +70,7 @@ func TestServerSurvivesFailedSyncs(t *testing.T) {
 
 // TestServerSurvivesFailedReads also starts the server on the failing disk.
 func TestServerSurvivesFailedReads(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	needRoot(t)
 	chaosctl(t, 0, "run", "--cycles", "1", "--workload", "mixed", "--writes", "300",
@@ -112,7 +117,7 @@ func TestCrashPointsOfTheServer(t *testing.T) {
 	}
 }
 
-func TestCrashPointsNameTheFirstLoss(t *testing.T) {
+func TestCrashPointsNameTheFirstLossSmoke(t *testing.T) {
 	t.Parallel()
 	needRoot(t)
 	w := newWorkspace(t, 0)
@@ -138,6 +143,7 @@ func TestCrashPointsNameTheFirstLoss(t *testing.T) {
 
 // TestCrashPointsTearWrites finds a store that takes a torn last write for damage.
 func TestCrashPointsTearWrites(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	needRoot(t)
 	for habit, status := range map[string]int{"strict": 1, "careful": 0} {
@@ -169,6 +175,7 @@ func TestNeedlessTornAppendIsNotBlamed(t *testing.T) {
 }
 
 func TestAppendsTear(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	needRoot(t)
 	const points, cycles = "crash-points --writes 2 --crashes-only", "run --concurrency 2 --max-recovery 0 --fail-fast --schedule power_cut(torn=appends)"
@@ -190,6 +197,7 @@ func TestAppendsTear(t *testing.T) {
 }
 
 func TestCrashPointsReachARotation(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	needRoot(t)
 	r := chaosctl(t, 0, "crash-points", "--system", absolute(t, "testdata/segments.yaml"), "--set", "bug=early-truncate", "--for", "1m", "--fail-fast")

@@ -1,13 +1,18 @@
+//go:build e2e
+
 package e2e_test
 
 import (
 	"os"
 	"os/exec"
 	"testing"
+
+	"chaosctl/test/needs"
 )
 
 // TestEmbeddedLibrary follows docs/guides/embedded-libraries.md as a new user would.
 func TestEmbeddedLibrary(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	page := string(fileContent(t, "../../docs/guides/embedded-libraries.md"))
 	w := newWorkspace(t, currentUser())

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -10,6 +12,7 @@ import (
 	"testing"
 
 	"chaosctl/metrics"
+	"chaosctl/test/needs"
 )
 
 // lazyStore never syncs its ledger. It says so when it finds the ledger shorter than it has left it.
@@ -177,6 +180,7 @@ http.server.ThreadingHTTPServer(("", 8080), Handler).serve_forever()
 `
 
 func TestEachBrokenOperationIsOneFailure(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	p := project{newWorkspace(t, currentUser()), t}
 	p.save("app.py", brokenApplication)

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -8,10 +10,13 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"chaosctl/test/needs"
 )
 
 // TestFirstPages follows the README and the pages of docs/start as a reader would: it saves their files, and runs their commands.
 func TestFirstPages(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	for name, page := range map[string]string{"readme": "README.md", "first_bug": "docs/start/first-bug.md"} {
 		t.Run(name, func(t *testing.T) {

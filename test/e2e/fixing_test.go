@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -12,6 +14,7 @@ import (
 
 	"chaosctl/internal/runner/reproducer"
 	"chaosctl/metrics"
+	"chaosctl/test/needs"
 )
 
 const snapshotsDescription = `name: snapshots
@@ -79,7 +82,7 @@ func (p project) wantReplay(status int, want metrics.Recurrence, args ...string)
 	return s
 }
 
-func TestReproducerOutlivesItsCampaign(t *testing.T) {
+func TestReproducerOutlivesItsCampaignSmoke(t *testing.T) {
 	t.Parallel()
 	p := newProject(t, "forgets")
 	found := p.ask(1, "run", "--system", "store.yaml", "--fault", "kill", "--cycles", "4", "--id", "bug", "--settle-timeout", "1s",
@@ -110,6 +113,7 @@ func TestReproducerOutlivesItsCampaign(t *testing.T) {
 
 // The fix removes the sync, at which the store had no file.
 func TestReplayTriesTheOtherSteps(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	p := newProject(t, "unlinks")
 	p.saveReproducer("loss.yaml", "crash_at(call=sync,file=state.json.tmp,hold=0s,wait=500ms)")
@@ -154,6 +158,7 @@ func TestSearchRunsRegressionsFirst(t *testing.T) {
 }
 
 func TestSearchReducesItsFailure(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	p := newProject(t, "refuses")
 	s := p.ask(1, "run", "--system", "store.yaml", "--for", "1h", "--cycles", "1", "--max-recovery", "1s", "--concurrency", "1")
@@ -165,6 +170,7 @@ func TestSearchReducesItsFailure(t *testing.T) {
 
 // TestBisectRecipe runs the script and the commands of docs/guides/failures.md. Two commits do not start.
 func TestBisectRecipe(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	p := newProject(t, "none")
 	shell := func(script string) string {

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -40,6 +42,9 @@ func readObject(t *testing.T, path string) map[string]any {
 func TestCampaignPasses(t *testing.T) {
 	for _, u := range users() {
 		t.Run(u.String(), func(t *testing.T) {
+			if u != currentUser() {
+				needs.Long(t)
+			}
 			w := newWorkspace(t, u)
 			r := w.run(t, u, "campaign", "--id", "x", "--ref", "v1", "--cycles", "1")
 			r.wantStatus(t, 0)
@@ -79,6 +84,7 @@ func TestCampaignPasses(t *testing.T) {
 
 // TestCampaignFailsWithoutReplication tests a server that acknowledges some writes without replicating them.
 func TestCampaignFailsWithoutReplication(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	const mutant = "ai-memory-mutant-ack-before-replicating"
 	dir := t.TempDir()
@@ -111,6 +117,7 @@ func TestCampaignFailsWithoutReplication(t *testing.T) {
 
 // TestCampaignHidesThePassword migrates to a database of the user.
 func TestCampaignHidesThePassword(t *testing.T) {
+	needs.Long(t)
 	const password = "hunter2"
 	server := postgres.Start(t)
 	url := strings.Replace(server.URL("postgres"), "postgres@", "postgres:"+password+"@", 1)

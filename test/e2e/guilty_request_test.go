@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -10,6 +12,7 @@ import (
 	"chaosctl/internal/metrics/problem"
 	"chaosctl/internal/runner/reproducer"
 	"chaosctl/metrics"
+	"chaosctl/test/needs"
 )
 
 func bankProject(t *testing.T) project {
@@ -115,6 +118,7 @@ func TestRegressionTestFollowsARenamedRequest(t *testing.T) {
 }
 
 func TestThreeBugsAreAcceptedOneByOne(t *testing.T) {
+	needs.Long(t)
 	p := bankProject(t)
 	search := func(status, seed int, flags ...string) metrics.Summary {
 		return p.runBank(status, "credit+debit+note", append(flags, "--for", "1m", "--seed", fmt.Sprint(seed))...)

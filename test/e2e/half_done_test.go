@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -8,6 +10,7 @@ import (
 
 	"chaosctl/metrics"
 	"chaosctl/test/gobuild"
+	"chaosctl/test/needs"
 )
 
 // sqlshopProject has the description shop.yaml of test/sqlshop, with some lines more.
@@ -51,6 +54,7 @@ func TestDifferenceInADatabaseIsListed(t *testing.T) {
 }
 
 func TestSearchListsThePlantedDifferencesAlone(t *testing.T) {
+	needs.Long(t)
 	planted := []string{
 		"deposit is done twice", "discard is acknowledged, but incomplete", "order is acknowledged, but incomplete", "signup is half done",
 	}

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -8,6 +10,7 @@ import (
 	"testing"
 
 	"chaosctl/metrics"
+	"chaosctl/test/needs"
 )
 
 const halfFixedDescription = `name: orders
@@ -28,6 +31,7 @@ type halfFix struct {
 }
 
 func TestHalfFixesAreNotCalledFixed(t *testing.T) {
+	needs.Long(t)
 	for _, test := range []struct {
 		bug, fault string
 		halves     []halfFix

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -13,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"chaosctl/test/needs"
 	"chaosctl/test/sshhosts"
 )
 
@@ -101,6 +104,9 @@ func TestSystemsOnHosts(t *testing.T) {
 		"shared host": {"run", "--cycles", "1", "--fault", "partition(nodes=0) then drop_acks then clock_skew", "--hosts", "a,a,b"},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if name != "ai-memory" {
+				needs.Long(t)
+			}
 			t.Parallel()
 			newHosts(t).run(args...).wantStatus(t, 0)
 		})
@@ -109,6 +115,7 @@ func TestSystemsOnHosts(t *testing.T) {
 
 // TestDoctorOnHosts wants each fault either proven, or refused because the lab lacks a capability.
 func TestDoctorOnHosts(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	r := newHosts(t).run("doctor", "--output", "json")
 	r.wantStatus(t, 3)
@@ -135,6 +142,7 @@ func TestDoctorOnHosts(t *testing.T) {
 }
 
 func TestMutantFailsOnHosts(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	h := newHosts(t)
 	mutant := filepath.Join(h.Private, "ai-memory-mutant-ack-before-replicating")
@@ -167,6 +175,7 @@ func TestMutantFailsOnHosts(t *testing.T) {
 // TestHostsAreCleanWithinTheLease runs more trials with CHAOSCTL_HOST_TRIALS=20. A single trial shares the machine with other tests.
 // So it only shows that they heal long before the faults would end.
 func TestHostsAreCleanWithinTheLease(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	trials, limit := countFromEnv(t, "CHAOSCTL_HOST_TRIALS", 1), 10*time.Second
 	if trials == 1 {
@@ -213,6 +222,7 @@ func TestHostsAreCleanWithinTheLease(t *testing.T) {
 }
 
 func TestHostsThatAreRefused(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	h := newHosts(t)
 	known, err := os.ReadFile(h.KnownHosts)
@@ -286,6 +296,7 @@ faults:
 `
 
 func TestDescriptionOnHosts(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	h := newHosts(t)
 	h.write("described.yaml", describedOnHosts)

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -15,12 +17,14 @@ import (
 	"time"
 
 	"chaosctl/metrics"
+	"chaosctl/test/needs"
 )
 
 // TestKillAtAnyMoment kills chaosctl with SIGKILL at random moments. Within two seconds nothing may be left, and
 // the next campaign must run. CHAOSCTL_E2E_KILLS is the number of kills per user, at least one per fault. Beyond those, the kills
 // come during disk faults under load.
 func TestKillAtAnyMoment(t *testing.T) {
+	needs.Long(t)
 	kills := countFromEnv(t, "CHAOSCTL_E2E_KILLS", 0)
 	const seed = 20261123
 	moments := rand.New(rand.NewPCG(seed, seed))
@@ -86,9 +90,9 @@ func hostRules(t *testing.T) string {
 	return fmt.Sprintf("%s%+v", mustOutput(t, "iptables", "-S"), interfaces)
 }
 
-// TestInterrupt sends the signals of Ctrl-C and of a service manager. chaosctl heals the fault, stores the record
+// TestInterruptSmoke sends the signals of Ctrl-C and of a service manager. chaosctl heals the fault, stores the record
 // of the interrupted cycle and the summary, and suggests how to continue.
-func TestInterrupt(t *testing.T) {
+func TestInterruptSmoke(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
 		signal syscall.Signal

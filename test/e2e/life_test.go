@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -9,6 +11,7 @@ import (
 	"chaosctl/internal/runner/reproducer"
 	"chaosctl/internal/tools/crashpoints"
 	"chaosctl/test/freeport"
+	"chaosctl/test/needs"
 )
 
 // The requests of testdata/phases.py.
@@ -46,6 +49,9 @@ func TestCrashPointsCoverAWholeLife(t *testing.T) {
 		"error":       {"spoiled-stop", lifeRows, "disk_error", "then the node stops"},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if name != "kill" && name != "application" {
+				needs.Long(t)
+			}
 			t.Parallel()
 			w := newLifeStore(t, test.bug, test.requests)
 			report := crashReport(t, w.runConfined(t, sweepLife), 1)
@@ -65,6 +71,7 @@ func TestCrashPointsCoverAWholeLife(t *testing.T) {
 
 // TestRefusalsAfterAnErrorPassCrashPoints has a store that refuses writes after an error of its load, and exits at any other.
 func TestRefusalsAfterAnErrorPassCrashPoints(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	for _, requests := range []string{lifeRows, lifeApplication} {
 		report := crashReport(t, newLifeStore(t, "none", requests).runConfined(t, sweepLife), 0)
@@ -84,6 +91,9 @@ func TestErrorPointsReplay(t *testing.T) {
 	t.Parallel()
 	for bug, call := range map[string]string{"ignores-read": "read", "goes-on": "write"} {
 		t.Run(bug, func(t *testing.T) {
+			if bug == "ignores-read" {
+				needs.Long(t)
+			}
 			t.Parallel()
 			w := newLifeStore(t, bug, lifeRows)
 			schedule := "disk_error(call=" + call + ",file=journal) with(crash_points=all,writes=2,clients=1)"
@@ -113,6 +123,7 @@ func TestErrorPointsHaveShortWritesAndAFullDisk(t *testing.T) {
 }
 
 func TestErrorIsNotBlamedForItsEnding(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	w := newHabitStore(t, newWorkspaceOnAnyHost(t, currentUser()), "no-sync")
 	const schedule = "disk_error(call=write) with(crash_points=all,writes=2,clients=1)"
@@ -122,6 +133,7 @@ func TestErrorIsNotBlamedForItsEnding(t *testing.T) {
 }
 
 func TestKnownFailureHidesNoLaterCrashPoint(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	const known = `known: [{signature: "data loss", faults: [power_cut], disk: power_cut}]`
 	for bugs, status := range map[string]int{"unsynced-load": 3, "unsynced-load+removed-stop": 1} {

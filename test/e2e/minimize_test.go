@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -8,10 +10,13 @@ import (
 	"testing"
 
 	"github.com/mattn/go-shellwords"
+
+	"chaosctl/test/needs"
 )
 
 // TestMinimize reduces four faults to the one that exposes a mutant. CHAOSCTL_E2E_MINIMIZED is the number of mutants, up to 3.
 func TestMinimize(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	tests := []struct{ mutant, schedule, fault string }{
 		// Another node than the primary may have acknowledged nothing that it could lose.

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -42,6 +44,9 @@ func TestCrashPointsFindClassicMistakesWithoutPrivileges(t *testing.T) {
 	t.Parallel()
 	for _, habit := range []string{"no-sync", "rewrite", "rename-first", "unlink-first", "early-pointer", "wrong-directory", "early-truncate"} {
 		t.Run(habit, func(t *testing.T) {
+			if habit != "no-sync" && habit != "wrong-directory" {
+				needs.Long(t)
+			}
 			t.Parallel()
 			w := newHabitStore(t, newWorkspaceOnAnyHost(t, currentUser()), habit)
 			const command = "crash-points --writes 2 --whole-appends --crashes-only --fail-fast --output json"
@@ -185,6 +190,7 @@ func TestDataThatNoCutTakesLeavesSyncedUntested(t *testing.T) {
 }
 
 func TestReproducerOfTheModelRunsOnItAsRoot(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	needRoot(t)
 	w := newHabitStore(t, newWorkspace(t, 0), "no-sync")

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -5,6 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+
+	"chaosctl/test/needs"
 )
 
 // namedPeers runs tinyserver or the memory server as a described service whose nodes know each other by name.
@@ -23,6 +27,7 @@ func namedPeers(t *testing.T, u user, server string, args ...string) result {
 
 // TestNetworkFaultsExposeTheirDefects runs as an ordinary user if it can.
 func TestNetworkFaultsExposeTheirDefects(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	u := slices.Max(users())
 	const paced = " with(writes=60)"
@@ -57,6 +62,7 @@ func TestCatchUpOverASlowLink(t *testing.T) {
 }
 
 func TestFaultsThatCannotReachTheServiceDoNotPass(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	wantReason := func(r result, reason string) {
 		t.Helper()

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -7,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"chaosctl/test/needs"
 )
 
 const outsideTest = `package faults
@@ -37,6 +41,7 @@ func TestEtcd(t *testing.T) {
 
 // TestModuleOutsideTheCheckout follows docs/guides/extending.md. The clone has the last commit, not changes since then.
 func TestModuleOutsideTheCheckout(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	checkout, err := filepath.Abs("../..")
 	if err != nil {

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -98,7 +100,7 @@ func TestPlainRefusals(t *testing.T) {
 	}
 }
 
-func TestPlainDescribedService(t *testing.T) {
+func TestPlainDescribedServiceSmoke(t *testing.T) {
 	t.Parallel()
 	port := freeport.New(t)
 	for name, c := range map[string]struct {

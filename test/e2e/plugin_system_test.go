@@ -1,8 +1,12 @@
+//go:build e2e
+
 package e2e_test
 
 import (
 	"strings"
 	"testing"
+
+	"chaosctl/test/needs"
 )
 
 // storeWithRole has a named port and a persistent client, and starts only with --set.
@@ -16,6 +20,7 @@ client: {command: python3 kv_client.py}
 `
 
 func TestPluginTestOnASystem(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	u, w := currentUser(), exampleClient(t, "")
 	w.putFile(t, "roles.yaml", strings.Replace(storeWithRole, "chaosctl", program("chaosctl"), 1))
@@ -42,6 +47,7 @@ func TestPluginTestOnASystem(t *testing.T) {
 }
 
 func TestPluginTestOnAnImage(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	needRoot(t)
 	w := imageWorkspace(t, 0)

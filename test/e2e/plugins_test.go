@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -7,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"chaosctl/test/needs"
 )
 
 // writePlugin writes a shell plug-in into the folder plugins.
@@ -24,6 +28,7 @@ func (w workspace) writePlugin(t *testing.T, name, cases string) {
 }
 
 func TestPluginTemplatesAndExamplesConform(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	u := currentUser()
 	w := newWorkspace(t, u)

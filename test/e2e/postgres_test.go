@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -7,12 +9,14 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	programs "chaosctl/cluster/postgres"
+	"chaosctl/test/needs"
 	"chaosctl/test/postgres"
 )
 
 // TestPostgresNodePasses runs faults against three nodes of which one has a PostgreSQL database: the one that gets the writes,
 // or another one. CHAOSCTL_E2E_CYCLES is the number of cycles.
 func TestPostgresNodePasses(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	cycles := countFromEnv(t, "CHAOSCTL_E2E_CYCLES", 1)
 	server := postgres.Start(t)

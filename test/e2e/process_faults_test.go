@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -12,10 +14,12 @@ import (
 
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
+	"chaosctl/test/needs"
 )
 
 // TestProcessAndResourceFaultsExposeDefects has a broken server for each fault. TestAnotherServerPasses runs the correct one.
 func TestProcessAndResourceFaultsExposeDefects(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	for _, test := range []struct{ server, fault, checker string }{
 		// A pause lets node 0 acknowledge writes that it can lose.

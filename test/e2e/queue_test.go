@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -7,6 +9,7 @@ import (
 	"testing"
 
 	"chaosctl/metrics"
+	"chaosctl/test/needs"
 )
 
 func TestQueueOfNATS(t *testing.T) {
@@ -41,6 +44,9 @@ defaults: {nodes: 1, cycles: 1, faults: [none]}
 		{"no-receipt", 3, "its receipt", "its receipt"},
 	} {
 		t.Run(test.defect, func(t *testing.T) {
+			if test.defect != "none" {
+				needs.Long(t)
+			}
 			t.Parallel()
 			w := newWorkspace(t, currentUser())
 			w.putFile(t, "client.py", string(client))

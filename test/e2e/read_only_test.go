@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -6,6 +8,7 @@ import (
 	"testing"
 
 	"chaosctl/metrics"
+	"chaosctl/test/needs"
 )
 
 func runReadOnly(t *testing.T, habit string, status int, flags ...string) metrics.Record {
@@ -34,6 +37,7 @@ func TestNodeIsRestartedAfterADiskError(t *testing.T) {
 }
 
 func TestRestartAfterADiskErrorHidesNoDefect(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	for habit, checker := range map[string]string{"stays": "recovery_time", "forgets": "acked_lost", "lies": "acked_lost"} {
 		if f := finding(t, runReadOnly(t, habit, 1, allowsRefusals), checker); f.Verdict != metrics.Fail || f.Hint != "" {

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -7,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"chaosctl/test/needs"
 )
 
 const recipes = "../../examples/systems"
@@ -46,6 +50,7 @@ func TestRecipesOfOtherProtocols(t *testing.T) {
 			copyOfRecipe(t, u, test.name).run(t, u, run...).wantStatus(t, 0)
 		})
 		t.Run(test.name+" broken", func(t *testing.T) {
+			needs.Long(t)
 			t.Parallel()
 			r := copyOfRecipe(t, u, test.name).run(t, u, slices.Concat(run, []string{"--set", test.broken})...)
 			r.wantStatus(t, 1)

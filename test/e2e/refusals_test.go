@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -72,6 +74,7 @@ func TestOutputFolderIsLocked(t *testing.T) {
 
 // TestWithoutIptables hides iptables from chaosctl. Only partition is refused.
 func TestWithoutIptables(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	needs.Root(t) // to hide a program from others
 	hidden := func(t *testing.T, args ...string) (int, string) {
@@ -122,6 +125,7 @@ func TestWithoutNamespaces(t *testing.T) {
 
 // TestDoctor expects that this host supports every fault, as the other tests do. Only root can cut the power.
 func TestDoctor(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	for _, u := range users() {
 		r := chaosctl(t, u, "doctor")

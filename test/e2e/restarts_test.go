@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -6,10 +8,12 @@ import (
 	"testing"
 
 	"chaosctl/metrics/history"
+	"chaosctl/test/needs"
 )
 
 // TestLateExitAfterDiskError lets a node exit in each stage that compares the nodes.
 func TestLateExitAfterDiskError(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	const diskError = "disk_error(node=0,for=300ms)"
 	for _, test := range []struct{ stage, schedule, lists string }{

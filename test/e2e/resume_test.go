@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -12,11 +14,14 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"chaosctl/test/needs"
 )
 
 // TestResumeAtAnyMoment ends campaigns at random moments and continues them. In the end there is exactly one
 // complete record per cycle. CHAOSCTL_E2E_RESUMES is the number of campaigns.
 func TestResumeAtAnyMoment(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	trials := countFromEnv(t, "CHAOSCTL_E2E_RESUMES", 3)
 	const seed = 20261125

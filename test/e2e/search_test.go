@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -9,6 +11,7 @@ import (
 	"chaosctl/internal/runner/reproducer"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
+	"chaosctl/test/needs"
 )
 
 // searchWithOnly returns the arguments of a search that ends at its first new failure, or after some cycles.
@@ -24,6 +27,7 @@ func searchWithOnly(cycles string, kinds ...string) []string {
 
 // The bug needs a crash between two calls on files. Other faults, which come first, could hit that moment by chance.
 func TestSearchCrashesAtTheStepsThatItHasSeen(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	p := newProject(t, "backs_up")
 	s := p.ask(1, searchWithOnly("40", "crash_at")...)
@@ -37,6 +41,7 @@ func TestSearchCrashesAtTheStepsThatItHasSeen(t *testing.T) {
 
 // The store loses its newest writes in a power cut, and all of them from its third start on.
 func TestLossAtAPowerCutHidesNoLossAtAKill(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	needRoot(t)
 	for name, description := range map[string]string{
@@ -63,6 +68,7 @@ func TestLossAtAPowerCutHidesNoLossAtAKill(t *testing.T) {
 
 // A repeat without tracing would pass, and hide the outage.
 func TestOutageThatOutlastsTheTracingFails(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	p := newProject(t, "fails_once")
 	s := p.ask(1, "run", "--system", "store.yaml", "--cycles", "1", "--max-recovery", "4s")

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -16,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"chaosctl/test/needs"
 	"chaosctl/test/sshhosts"
 )
 
@@ -247,6 +250,7 @@ func TestSecretsOnHosts(t *testing.T) {
 }
 
 func TestSecretsOfAnAttachedService(t *testing.T) {
+	needs.Long(t)
 	bed := sshhosts.New(t, 1)
 	host := bed.Hosts[0]
 	e := newEchoing(t, "nodes: 1, ", "", "  command: /usr/bin/python3 echoing.py {{.Vars.port}}\n  files: {login.conf: \"{{.Vars.a}}\"}\n", `attach:

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -7,6 +9,7 @@ import (
 	"testing"
 
 	"chaosctl/test/gobuild"
+	"chaosctl/test/needs"
 )
 
 // selftestResult has the fields of a self-test's result that the tests use.
@@ -40,6 +43,7 @@ func selftest(t *testing.T, executable string, args ...string) (result, selftest
 
 // TestSearchPasses runs the first clusters of a search on the memory server, and the commands that read its result.
 func TestSearchPasses(t *testing.T) {
+	needs.Long(t)
 	const cycles = 16
 	r := chaosctl(t, currentUser(), "run", "--cycles", strconv.Itoa(cycles), "--seed", "1", "--parallel", "2", "--writes", "100", "--verbose")
 	r.wantStatus(t, 0)
@@ -54,6 +58,7 @@ func TestSearchPasses(t *testing.T) {
 
 // TestSelftest catches a few mutants. The others take longer: see make selftest.
 func TestSelftest(t *testing.T) {
+	needs.Long(t)
 	args := []string{"--seeds", "1", "--for", "10m", "--parallel", "2", "--healthy-cycles", "2"}
 	mutants := []string{"ack-refused", "drop-nth", "empty-after-kill", "no-fsync", "truncate"}
 	for _, m := range mutants {
@@ -74,6 +79,7 @@ func TestSelftest(t *testing.T) {
 
 // TestSelftestFails runs the healthy server instead of a mutant, and a broken server instead of the healthy one.
 func TestSelftestFails(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	r, s := selftest(t, "chaosctl", "--mutants", program("ai-memory"), "--mutant", "duplicate", "--seeds", "1", "--for", "3s", "--healthy-cycles", "1")
 	r.wantStatus(t, 1)

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -8,8 +10,8 @@ import (
 	"testing"
 )
 
-// TestFailureExplainsItself runs the command that the output of a failed campaign ends with.
-func TestFailureExplainsItself(t *testing.T) {
+// TestFailureExplainsItselfSmoke runs the command that the output of a failed campaign ends with.
+func TestFailureExplainsItselfSmoke(t *testing.T) {
 	t.Parallel()
 	w := newWorkspace(t, currentUser())
 	server := w.dir + "/ai-memory-mutant-truncate" // the name selects the bug

@@ -1,13 +1,18 @@
+//go:build e2e
+
 package e2e_test
 
 import (
 	"path/filepath"
 	"regexp"
 	"testing"
+
+	"chaosctl/test/needs"
 )
 
 // TestInvariantsInSQL gives the shop the invariants of the guide.
 func TestInvariantsInSQL(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	guide := string(fileContent(t, "../../docs/guides/applications.md"))
 	section := regexp.MustCompile(`(?m)^invariants:\n( .*\n)+`)

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -15,6 +17,7 @@ import (
 	"time"
 
 	"chaosctl/metrics"
+	"chaosctl/test/needs"
 	"chaosctl/test/sshhosts"
 )
 
@@ -32,6 +35,7 @@ func processesWith(file, text string) (pids []int) {
 
 // TestConnectionLastsAsLongAsChaosctl uses a ProxyCommand that needs a variable of the user, and that would never end by itself.
 func TestConnectionLastsAsLongAsChaosctl(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	for name, test := range map[string]struct {
 		path   string
@@ -75,6 +79,7 @@ func TestConnectionLastsAsLongAsChaosctl(t *testing.T) {
 }
 
 func TestNohup(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	u := currentUser()
 	w := newWorkspace(t, u)

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -9,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"chaosctl/test/needs"
 	"chaosctl/test/sshhosts"
 )
 
@@ -20,6 +23,7 @@ func (s *staging) wantCutOff(node int) {
 }
 
 func TestPartitionHoldsOrSaysWhere(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	s := newStaging(t, nftRules) // whose rules accept all packets
 	for change, want := range map[string]string{
@@ -47,6 +51,7 @@ func TestPartitionHoldsOrSaysWhere(t *testing.T) {
 }
 
 func TestPartitionFollowsNAT(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	s := newStaging(t, twoNetworks)
 	s.hosts[0].Run("iptables -t nat -A OUTPUT -d 198.18.0.3 -j DNAT --to-destination 198.19.0.3")
@@ -63,6 +68,7 @@ func TestPartitionFollowsNAT(t *testing.T) {
 }
 
 func TestHostThatCannotHealIsRefused(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	s := newStaging(t, plainHost)
 	s.hosts[2].Run(`mount -t tmpfs none /usr/local/bin; cd /usr/local/bin; ln -s /bin/false nft; ln -s /bin/false iptables`)
@@ -75,6 +81,7 @@ func TestHostThatCannotHealIsRefused(t *testing.T) {
 }
 
 func TestSupervisorRestartsNode(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	s := newStaging(t, supervised)
 	held := s.hold("--output", "json", "partition(nodes=0)")
@@ -95,6 +102,7 @@ func TestSupervisorRestartsNode(t *testing.T) {
 }
 
 func TestHealUntilTheNodeIsReady(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	s := newStaging(t, plainHost, "[ ! -e /run/broken ] || { sleep 1; exit 1; }")
 	s.hosts[1].Run("touch /run/broken")
@@ -122,6 +130,7 @@ func TestNextRunHealsWhatAnEarlierOneHasLeft(t *testing.T) {
 }
 
 func TestOnlyTheNodeIsSignalled(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	s := newStaging(t, plainHost)
 	h := s.hosts[1]
@@ -142,6 +151,7 @@ func TestOnlyTheNodeIsSignalled(t *testing.T) {
 }
 
 func TestAgentKeepsTheDeadline(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	s := newStaging(t, systemdUnit)
 	held := s.hold("--for", "2s", "--lease", "1h", "kill(node=1)")
@@ -160,12 +170,14 @@ while not time.sleep(.02):
 ' & until [ -e bound ]; do sleep .02; done`
 
 func TestPartitionCutsBroadcastsOfAttachedNodes(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	newStaging(t, twoNetworks, gossip).begin("inject", "--for", "2s", "partition(nodes=0,port=9999)").end(0)
 }
 
 // Each partition has an effect only if it covers the one way on which its port is used.
 func TestPartitionOnHostsCoversAllAddresses(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	bed := sshhosts.New(t, 3)
 	o := &owner{workspace: newWorkspace(t, currentUser()), t: t, from: bed.Client}

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -13,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"chaosctl/test/needs"
 	"chaosctl/test/sshhosts"
 )
 
@@ -178,6 +181,7 @@ func (s *staging) heal() *attached {
 
 // TestAccidents draws a fault, a kind of host and an accident. CHAOSCTL_E2E_ACCIDENTS is the number of trials.
 func TestAccidents(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	kinds := []hostKind{plainHost, nftRules, supervised, systemdUnit, twoNetworks}
 	accidents := []string{"killed chaosctl", "killed agent", "Ctrl-Z", "cut connection", "firewall reload", "exit"}

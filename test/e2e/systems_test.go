@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -11,10 +13,12 @@ import (
 	"testing"
 
 	"chaosctl/metrics"
+	"chaosctl/test/needs"
 )
 
 // TestBuiltinSystems runs every system without faults, and through the loss of its primary.
 func TestBuiltinSystems(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	r := chaosctl(t, currentUser(), "systems", "--output", "json")
 	r.wantStatus(t, 0)
@@ -50,6 +54,7 @@ func TestBuiltinSystems(t *testing.T) {
 
 // TestWeakSystemsLoseWrites cuts off the primary of systems that acknowledge writes before a replica has them.
 func TestWeakSystemsLoseWrites(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	for _, system := range []string{"redis", "postgres"} {
 		t.Run(system, func(t *testing.T) {
@@ -128,6 +133,7 @@ func TestOwnService(t *testing.T) {
 
 // TestFixedPrimary tests a correct store without automatic failover. It may wait for its primary.
 func TestFixedPrimary(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	for name, fault := range map[string]string{"killed": "kill_primary_mid_write", "never returns": "lose_nodes", "cut off": "partition"} {
 		t.Run(name, func(t *testing.T) {
@@ -153,6 +159,7 @@ func TestFixedPrimary(t *testing.T) {
 
 // TestOddServers tests services that no cycle can use. None may leave processes, or fill the disk.
 func TestOddServers(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	const maxEvidence = 200 << 20
 	for name, test := range map[string]struct{ script, want string }{

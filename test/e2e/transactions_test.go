@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -6,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"chaosctl/test/needs"
 )
 
 func appendCampaign(system, fault string, flags ...string) []string {
@@ -21,6 +25,9 @@ func TestIsolationLevelsOfPostgres(t *testing.T) {
 		{"serializable", "serializable", ""},
 	} {
 		t.Run(test.requested, func(t *testing.T) {
+			if test.requested != "repeatable-read" {
+				needs.Long(t)
+			}
 			r := chaosctl(t, currentUser(), appendCampaign("postgres", "none", "--writes", "2000", "--set", "isolation="+test.requested, "--isolation", test.promised)...)
 			r.wantStatus(t, 0)
 			record := r.records(t)[0]
@@ -43,6 +50,7 @@ func TestIsolationLevelsOfPostgres(t *testing.T) {
 }
 
 func TestFailoverLosesTransactionsUnlessItIsSynchronous(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	chaosctl(t, currentUser(), appendCampaign("postgres-sync", "kill")...).wantStatus(t, 0)
 

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -16,6 +18,7 @@ import (
 
 	"chaosctl/metrics"
 	"chaosctl/test/freeport"
+	"chaosctl/test/needs"
 )
 
 func (w workspace) countRecords() int {
@@ -94,11 +97,13 @@ func (w workspace) runWithKills(t *testing.T, cycles int, flags []string, meanwh
 
 // TestWorkersAndCoordinatorAreKilled uses the embedded engine. CHAOSCTL_WORKER_CYCLES=500 is the full count.
 func TestWorkersAndCoordinatorAreKilled(t *testing.T) {
+	needs.Long(t)
 	newWorkspace(t, currentUser()).runWithKills(t, countFromEnv(t, "CHAOSCTL_WORKER_CYCLES", 32), nil, func(int) {})
 }
 
 // TestEngineLosesItsLeader uses a cluster of three, and also kills the server that leads the stream of results.
 func TestEngineLosesItsLeader(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	w := newWorkspace(t, currentUser())
 	cycles := countFromEnv(t, "CHAOSCTL_WORKER_CYCLES", 32)

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e_test
 
 import (
@@ -123,6 +125,7 @@ read_all: {command: "echo {}"}
 // A full disk is the host's problem: the run ends in an error that names it, not in a failure of the
 // server.
 func TestFullDiskIsNoFailureOfTheServer(t *testing.T) {
+	needs.Long(t)
 	needs.Root(t) // to mount a small file system
 	w := newWorkspace(t, currentUser())
 	out, err := os.MkdirTemp(bin, "small-") // not in the workspace, where mounts count as residue

@@ -14,6 +14,7 @@ import (
 	"chaosctl/metrics"
 	"chaosctl/metrics/check"
 	"chaosctl/metrics/history"
+	"chaosctl/test/needs"
 	"chaosctl/test/simservice"
 )
 
@@ -78,14 +79,17 @@ func describe(c simservice.Cycle, findings []metrics.Finding) string {
 }
 
 func TestVerdictsOfSimulatedServices(t *testing.T) {
+	needs.Long(t)
 	judgeAll(t, *first, *seeds, simservice.Defects())
 }
 
 func TestVerdictsOfShardedServices(t *testing.T) {
+	needs.Long(t)
 	judgeAll(t, *first|simservice.FirstSharded, *seeds/3, simservice.ShardedDefects())
 }
 
 func TestVerdictsOfLogs(t *testing.T) {
+	needs.Long(t)
 	judgeAll(t, *first|simservice.FirstLog, *seeds/5, slices.Collect(maps.Keys(simservice.LogCheckers())))
 }
 

@@ -198,6 +198,7 @@ func lostOnModel(t *testing.T, steps []string) map[string]map[fact]bool {
 
 // TestModelLosesWhatTheDriveLoses allows the model to lose more, as other file systems do, but nothing of a synced file.
 func TestModelLosesWhatTheDriveLoses(t *testing.T) {
+	needs.Long(t)
 	needs.Disks(t)
 	pool, err := simdisk.NewPool(t.Context())
 	must(t, err)

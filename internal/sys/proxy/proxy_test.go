@@ -1,3 +1,6 @@
+// A race in this package would corrupt a history or a fault.
+//ci:race always
+
 package proxy_test
 
 import (

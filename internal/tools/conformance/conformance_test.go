@@ -1,3 +1,8 @@
+//go:build integration
+
+// The code under test runs in other processes.
+//ci:race never
+
 package conformance_test
 
 import (
@@ -117,12 +122,15 @@ func check(t *testing.T, text string) []conformance.Result {
 func TestCorrectFaultsPass(t *testing.T) {
 	t.Parallel()
 	needs.Namespaces(t)
-	for _, text := range []string{
-		"broken", "pause", "kill", "partition", "lose_disk", "drop_acks", "disk_error", "bandwidth", "dns_error",
-		"crash_at(hold=10ms)", "server_error",
-		"stop", "crash_loop(count=3,interval=1ms)", "upgrade(nodes=any,down=1ms,interval=1ms)", "cpu_pressure(for=1ms)", "memory_limit", "file_limit",
-	} {
+	short := []string{"broken", "pause", "kill", "partition", "dns_error", "crash_at(hold=10ms)", "server_error", "upgrade(nodes=any,down=1ms,interval=1ms)"}
+	long := []string{
+		"lose_disk", "drop_acks", "disk_error", "bandwidth", "stop", "crash_loop(count=3,interval=1ms)", "cpu_pressure(for=1ms)", "memory_limit", "file_limit",
+	}
+	for _, text := range slices.Concat(short, long) {
 		t.Run(text, func(t *testing.T) {
+			if slices.Contains(long, text) {
+				needs.Long(t)
+			}
 			t.Parallel()
 			results := check(t, text)
 			if len(results) != 11 || slices.ContainsFunc(results, func(r conformance.Result) bool { return r.Err != nil }) {

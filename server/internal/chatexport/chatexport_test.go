@@ -1,3 +1,6 @@
+// These tests compute a lot in one goroutine.
+//ci:race never
+
 package chatexport_test
 
 import (
@@ -12,6 +15,7 @@ import (
 
 	"chaosctl/server/internal/chatexport"
 	"chaosctl/server/internal/memory"
+	"chaosctl/test/needs"
 )
 
 // writeFiles creates files in a new folder and returns its path.
@@ -148,6 +152,7 @@ func TestSlackFolder(t *testing.T) {
 
 // TestInvalidExports checks that errors name the problem and its place.
 func TestInvalidExports(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	const good = `{"chat_messages":[{"text":"hi"}]}` + "\n"
 	for name, test := range map[string]struct {

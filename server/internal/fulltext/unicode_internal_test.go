@@ -13,6 +13,8 @@ import (
 
 	"zombiezen.com/go/sqlite"
 	"zombiezen.com/go/sqlite/sqlitex"
+
+	"chaosctl/test/needs"
 )
 
 var update = flag.Bool("update", false, "write the tables that TestUnicode checks") //nolint:gochecknoglobals // a flag
@@ -83,6 +85,7 @@ func (x tokenizer) folded() map[rune]string {
 
 // TestUnicode compares the words with those of SQLite, for each character.
 func TestUnicode(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	folded := newTokenizer(t).folded()
 	if *update {

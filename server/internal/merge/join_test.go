@@ -1,3 +1,6 @@
+// These tests compute a lot in one goroutine.
+//ci:race never
+
 package merge
 
 import (
@@ -9,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"chaosctl/server/internal/memory"
+	"chaosctl/test/needs"
 )
 
 var start = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -129,6 +133,7 @@ func randomStates(r *rand.Rand) (a, b, c Item) {
 
 // TestJoinLaws checks that the order in which nodes learn of changes does not matter.
 func TestJoinLaws(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	for seed := range uint64(20_000) {
 		r := rand.New(rand.NewPCG(seed, 0))

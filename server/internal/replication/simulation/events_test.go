@@ -1,3 +1,5 @@
+//go:build integration
+
 package simulation
 
 // event is something that happens at a time.

@@ -1,3 +1,8 @@
+//go:build integration
+
+// These tests compute a lot in one goroutine.
+//ci:race never
+
 package simulation
 
 import (

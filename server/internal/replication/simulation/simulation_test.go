@@ -1,3 +1,5 @@
+//go:build integration
+
 package simulation
 
 import (
@@ -9,6 +11,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"chaosctl/test/needs"
 )
 
 var (
@@ -22,6 +26,7 @@ var (
 
 // TestHistories runs random histories. They are the same ones each time, except with -for and without -first.
 func TestHistories(t *testing.T) {
+	needs.Long(t)
 	if *seedFlag != 0 {
 		repeat(t)
 		return

@@ -1,13 +1,17 @@
+//go:build integration
+
 package simulation
 
 import (
 	"testing"
 
 	"chaosctl/server/internal/store/sqlite"
+	"chaosctl/test/needs"
 )
 
 // TestHistoriesOnSQLite runs some histories on real databases, too.
 func TestHistoriesOnSQLite(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	b := backend{
 		open: func(path string) closer {
