@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+
+	"chaosctl/internal/sys/wait"
 )
 
 // launchedRun is a run that need not be ready yet.
@@ -109,9 +111,6 @@ func (n *Node) awaitReady(ctx context.Context, launched launchedRun, kills bool)
 type signal chan struct{}
 
 func (s signal) Write(text []byte) (int, error) {
-	select {
-	case s <- struct{}{}:
-	default:
-	}
+	wait.Notify(s)
 	return len(text), nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/procs"
 )
 
@@ -93,10 +94,7 @@ const forever = -time.Millisecond
 
 // awaitEnd reports whether one of the processes ends before the timeout.
 func awaitEnd(timeout time.Duration, members ...member) bool {
-	fds := make([]unix.PollFd, len(members))
-	for i, m := range members {
-		fds[i] = unix.PollFd{Fd: int32(m.pidfd), Events: unix.POLLIN}
-	}
+	fds := each.Map(members, func(m member) unix.PollFd { return unix.PollFd{Fd: int32(m.pidfd), Events: unix.POLLIN} })
 	for {
 		n, err := unix.Poll(fds, int(timeout.Milliseconds()))
 		if !errors.Is(err, unix.EINTR) {

@@ -107,8 +107,7 @@ func (s *settledState) reachedAfter(start time.Duration, last history.Observatio
 	if reached == history.Never {
 		return nil
 	}
-	took := Milliseconds(reached - start)
-	return &took
+	return new(Milliseconds(reached - start))
 }
 
 func (s *settledState) isShownBy(o history.Observation) bool {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 )
 
@@ -76,7 +77,7 @@ func (d DatabaseDifference) String() string {
 	if d.Kind == history.Incomplete {
 		return text
 	}
-	whole := slices.DeleteFunc(slices.Clone(d.Written), func(p history.Place) bool { return slices.Contains(d.Tables, p) })
+	whole := each.Without(d.Written, d.Tables)
 	if len(whole) > 0 {
 		text += ", although it wrote to " + listPlaces(whole)
 	}
@@ -88,10 +89,7 @@ func (d DatabaseDifference) String() string {
 
 func listPlaces(places []history.Place) string {
 	const most = 4
-	var names []string
-	for _, p := range places[:min(len(places), most)] {
-		names = append(names, p.String())
-	}
+	names := each.Map(places[:min(len(places), most)], history.Place.String)
 	if more := len(places) - most; more > 0 {
 		names = append(names, fmt.Sprintf("%d more", more))
 	}
@@ -188,11 +186,7 @@ func (c *databaseCounter) add(r Record) {
 	c.sum.Compared += d.Compared
 	c.sum.Problem = max(c.sum.Problem, d.Problem)
 	c.sum.Unlearned = withNew(c.sum.Unlearned, d.Unlearned...)
-	for _, l := range d.LeftOut {
-		if !slices.Contains(c.sum.LeftOut, l) {
-			c.sum.LeftOut = append(c.sum.LeftOut, l)
-		}
-	}
+	c.sum.LeftOut = each.AppendNew(c.sum.LeftOut, d.LeftOut...)
 	for _, difference := range d.Differences {
 		c.sum.add(difference)
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/model"
 )
@@ -76,10 +77,7 @@ type excuseCounter struct {
 func (c *excuseCounter) add(r Record) {
 	for _, e := range r.Excuses {
 		if e.What == model.ReadOnlyNodes {
-			nodes := make([]string, len(e.Nodes))
-			for i, name := range e.Nodes {
-				nodes[i] = r.Roles.LabelOf(name)
-			}
+			nodes := each.Map(e.Nodes, r.Roles.LabelOf)
 			c.note("", fmt.Sprintf("only reads were tested on %s, which %s", strings.Join(nodes, ", "), e.Reason))
 			continue
 		}

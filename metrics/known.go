@@ -3,6 +3,7 @@ package metrics
 import (
 	"slices"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 )
 
@@ -117,7 +118,7 @@ func (k KnownFailure) namesFault(w history.FaultWindow, roles history.Roles) boo
 	if diskAfter(w) == FaultyDisk && k.Disk != "" && k.Disk != FaultyDisk { // its restart alone does not stand for it
 		kinds = kinds[:1]
 	}
-	return len(intersection(k.Faults, kinds)) > 0 && k.namesRole(w, roles)
+	return len(each.Intersect(k.Faults, kinds)) > 0 && k.namesRole(w, roles)
 }
 
 // Names reports whether the entry has the signature and the scope of a symptom, whatever its faults.
@@ -132,7 +133,7 @@ func (k KnownFailure) namesLastRound(r Record, s Symptom) bool {
 	last, named := 0, 0
 	for _, w := range effectsBefore(r, s) {
 		last = max(last, w.Settlings)
-		if len(intersection(k.Faults, KindsIn(w.Fault))) > 0 {
+		if len(each.Intersect(k.Faults, KindsIn(w.Fault))) > 0 {
 			named = max(named, w.Settlings)
 		}
 	}
@@ -208,8 +209,4 @@ func kindsBefore(r Record, s Symptom) []string {
 	return slices.Compact(kinds)
 }
 
-func intersection(a, b []string) []string {
-	return slices.DeleteFunc(slices.Clone(a), func(name string) bool { return !slices.Contains(b, name) })
-}
-
-func includes(all, part []string) bool { return len(intersection(part, all)) == len(part) }
+func includes(all, part []string) bool { return len(each.Intersect(part, all)) == len(part) }

@@ -42,8 +42,7 @@ func NewPlan(o PlanOptions) (Plan, error) {
 		Parallel: max(o.Parallel, 1), Source: o.Source, Needs: []PlanStep{},
 	}
 	if o.Cycle > 0 {
-		ms := Milliseconds(o.Cycle)
-		p.CycleMS = &ms
+		p.CycleMS = new(Milliseconds(o.Cycle))
 	}
 	for lossy := range o.Lossy + 1 {
 		cycles, err := stats.CyclesNeeded(o.Claim, o.Confidence, lossy)
@@ -53,8 +52,7 @@ func NewPlan(o PlanOptions) (Plan, error) {
 		step := PlanStep{Lossy: lossy, Cycles: cycles, Total: cycles * max(len(o.Faults), 1)}
 		if p.CycleMS != nil {
 			rounds := (step.Total + p.Parallel - 1) / p.Parallel
-			seconds := float64(rounds) * *p.CycleMS / 1000
-			step.DurationS = &seconds
+			step.DurationS = new(float64(rounds) * *p.CycleMS / 1000)
 		}
 		p.Needs = append(p.Needs, step)
 	}

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"chaosctl/internal/sys/each"
 )
 
 // maxListedCycles is the number of cycles that a sentence lists.
@@ -91,11 +93,7 @@ func (p *problems) add(r Record) {
 }
 
 func (p *problem) addOthers(checkers []string) {
-	for _, name := range checkers {
-		if !slices.Contains(p.others, name) {
-			p.others = append(p.others, name)
-		}
-	}
+	p.others = each.AppendNew(p.others, checkers...)
 }
 
 // describe returns a sentence for each verdict, worst first.
@@ -144,10 +142,7 @@ func (s Summary) OtherReasons() []string {
 // listCycles lists the first cycles of a total.
 func listCycles(cycles []int, total int) string {
 	cycles = cycles[:min(len(cycles), maxListedCycles)]
-	words := make([]string, len(cycles))
-	for i, cycle := range cycles {
-		words[i] = strconv.Itoa(cycle)
-	}
+	words := each.Map(cycles, strconv.Itoa)
 	text := "cycle " + strings.Join(words, ", ")
 	if total > 1 {
 		text = "cycles " + strings.Join(words, ", ")

@@ -28,8 +28,7 @@ func reconnectTime(x *model.Model) *float64 {
 	if len(times) == 0 {
 		return nil
 	}
-	first := Milliseconds(slices.Min(times))
-	return &first
+	return new(Milliseconds(slices.Min(times)))
 }
 
 // exchangesAfterHeal returns the times at which affected nodes and the others provably exchanged a write:

@@ -212,8 +212,7 @@ func NewRecordWithoutHistograms(info history.CycleInfo, h *history.History, verd
 		r.StagesMS[s.Name] += Milliseconds(s.Ended - s.Began)
 	}
 	if len(h.FaultWindows) > 0 {
-		coverage := MeasureFaultCoverage(h)
-		r.FaultCoverage = &coverage
+		r.FaultCoverage = new(MeasureFaultCoverage(h))
 	}
 	if len(h.Errors) > 0 {
 		text := strings.Join(h.Errors, "; ")

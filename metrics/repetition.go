@@ -1,6 +1,10 @@
 package metrics
 
-import "fmt"
+import (
+	"fmt"
+
+	"chaosctl/internal/sys/each"
+)
 
 // Purpose says why a cycle repeats a failure. It is empty for the cycles of a search and of named faults.
 type Purpose string
@@ -48,12 +52,7 @@ type Repetition struct {
 
 // requireRegressions makes a campaign inconclusive if one of its regression tests is. A failure or an early end says more.
 func requireRegressions(s *Summary) {
-	var missing []Repetition
-	for _, r := range s.Regressions {
-		if r.Inconclusive {
-			missing = append(missing, r)
-		}
-	}
+	missing := each.Filter(s.Regressions, func(r Repetition) bool { return r.Inconclusive })
 	if len(missing) == 0 || s.Verdict == Fail || s.Stopped != "" {
 		return
 	}

@@ -5,17 +5,13 @@ import (
 	"maps"
 	"slices"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 )
 
 // unexpectedResponses returns the checks with responses that were wrong, and that only count as failed requests.
-func unexpectedResponses(h *history.History) (unexpected []history.ResponseCheck) {
-	for _, c := range h.ResponseChecks {
-		if c.Wrong > 0 && !c.Always {
-			unexpected = append(unexpected, c)
-		}
-	}
-	return unexpected
+func unexpectedResponses(h *history.History) []history.ResponseCheck {
+	return each.Filter(h.ResponseChecks, func(c history.ResponseCheck) bool { return c.Wrong > 0 && !c.Always })
 }
 
 // responseCounter sums up the unexpected responses of a campaign, by request.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"chaosctl/internal/input/message"
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/model"
 )
@@ -114,10 +115,7 @@ func (c fileClues) canHoldLoss(file history.UnsyncedFile) bool {
 }
 
 func lostKeys(m *model.Model, loss *Loss) (keys []string) {
-	isLost := map[int]bool{}
-	for _, index := range cmp.Or(loss, &Loss{}).Operations {
-		isLost[index] = true
-	}
+	isLost := each.Set(cmp.Or(loss, &Loss{}).Operations)
 	for _, op := range m.Operations {
 		if isLost[op.Index] && op.Key != "" {
 			keys = append(keys, op.Key)

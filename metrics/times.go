@@ -154,8 +154,7 @@ func greatest(values []float64) *float64 {
 	if len(values) == 0 {
 		return nil
 	}
-	value := slices.Max(values)
-	return &value
+	return new(slices.Max(values))
 }
 
 // quantiles returns the median and the 95 % quantile, or nil without values.

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
 	"chaosctl/reports/internal/repetition"
 )
@@ -170,10 +171,7 @@ func notCounted(c metrics.LossClaim) string {
 		}
 		cycles[n.Reason] = append(cycles[n.Reason], n.Cycle)
 	}
-	var parts []string
-	for _, reason := range reasons {
-		parts = append(parts, fmt.Sprintf("%s (%s)", listCycles(cycles[reason]), reason))
-	}
+	parts := each.Map(reasons, func(reason string) string { return fmt.Sprintf("%s (%s)", listCycles(cycles[reason]), reason) })
 	if more := c.Uncounted - len(c.UncountedExamples); more > 0 {
 		parts = append(parts, fmt.Sprintf("and %d more", more))
 	}
@@ -184,11 +182,7 @@ func listCycles(numbers []int) string {
 	if len(numbers) == 1 {
 		return "cycle " + strconv.Itoa(numbers[0])
 	}
-	words := make([]string, len(numbers))
-	for i, n := range numbers {
-		words[i] = strconv.Itoa(n)
-	}
-	return "cycles " + strings.Join(words, ", ")
+	return "cycles " + strings.Join(each.Map(numbers, strconv.Itoa), ", ")
 }
 
 func untriedTargets(s *metrics.SearchSummary) (lines []string) {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
@@ -19,10 +20,7 @@ func addCommandMarkdown(m *markdown, s metrics.Summary, style Style) {
 	m.add("Command: " + markdownText(s.Service.Name) + "\n\n")
 	m.add("| Fault | Verdict | Passed crash points | Example |\n|---|---|--:|---|\n")
 	for _, f := range s.Faults {
-		var examples []string
-		for _, c := range f.Checks {
-			examples = append(examples, c.Reason)
-		}
+		examples := each.Map(f.Checks, func(c metrics.CheckSummary) string { return c.Reason })
 		passed := fmt.Sprintf("%d/%d", f.Cycles.Pass, f.TotalCycles)
 		m.addRow(markdownCode(f.Fault), markdownVerdict(f.Verdict), passed, markdownText(strings.Join(examples, "; ")))
 	}

@@ -9,6 +9,7 @@ import (
 
 	"chaosctl/internal/input/faultexpr"
 	"chaosctl/internal/metrics/problem"
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
 	"chaosctl/reports/internal/known"
 	"chaosctl/reports/internal/screen"
@@ -86,11 +87,7 @@ type result struct {
 
 // paragraph is screen.Text for strings that may come from the service.
 func paragraph(label string, sentences ...string) screen.Paragraph {
-	safe := make([]string, len(sentences))
-	for i, sentence := range sentences {
-		safe[i] = printable(sentence)
-	}
-	return screen.Text(label, safe...)
+	return screen.Text(label, each.Map(sentences, printable)...)
 }
 
 func (r result) painted(v metrics.Verdict, p screen.Paragraph) screen.Paragraph {
@@ -154,7 +151,7 @@ func (r result) footer() []screen.Paragraph {
 
 // unlessReason leaves out the sentences that otherProblems has.
 func (r result) unlessReason(sentences []string) []string {
-	return slices.DeleteFunc(slices.Clone(sentences), func(s string) bool { return slices.Contains(r.Reasons, s) })
+	return each.Without(sentences, r.Reasons)
 }
 
 // listOf returns "" for an empty list.

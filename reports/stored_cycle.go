@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
@@ -56,12 +57,7 @@ func ReadCycle(run string, s CycleSelector) (history.CycleInfo, history.History,
 	if err != nil {
 		return history.CycleInfo{}, history.History{}, err
 	}
-	var candidates []metrics.Record
-	for _, r := range stored.Records {
-		if s.matches(r.Cycle, r.Fault, r.FaultSpec) {
-			candidates = append(candidates, r)
-		}
-	}
+	candidates := each.Filter(stored.Records, func(r metrics.Record) bool { return s.matches(r.Cycle, r.Fault, r.FaultSpec) })
 	example := firstExample(candidates)
 	slices.SortStableFunc(candidates, func(a, b metrics.Record) int { return urgency(b, example) - urgency(a, example) })
 	for _, r := range candidates {

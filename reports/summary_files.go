@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
 )
 
@@ -33,12 +34,8 @@ func writeTotals(dir string, s metrics.Summary) error {
 // TotalsFile returns the name of the file with the LegacyTotals of a fault. Further variants of a fault are
 // numbered from 2.
 func TotalsFile(s metrics.Summary, fault int) string {
-	name, variant := s.Faults[fault].Fault, 1
-	for _, f := range s.Faults[:fault] {
-		if f.Fault == name {
-			variant++
-		}
-	}
+	name := s.Faults[fault].Fault
+	variant := 1 + each.Count(s.Faults[:fault], func(f metrics.FaultSummary) bool { return f.Fault == name })
 	name = filepath.Base(name)
 	if variant > 1 {
 		name = fmt.Sprintf("%s-%d", name, variant)

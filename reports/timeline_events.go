@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 	"chaosctl/reports/timeline"
 )
@@ -200,9 +201,6 @@ func rowVersion(version int64) string {
 }
 
 func nodeLabels(e timeline.Event, nodes ...string) string {
-	labels := make([]string, len(nodes))
-	for i, node := range nodes {
-		labels[i] = cmp.Or(e.Labels[node], node)
-	}
+	labels := each.Map(nodes, func(node string) string { return cmp.Or(e.Labels[node], node) })
 	return strings.Join(labels, ", ")
 }

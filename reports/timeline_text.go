@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
 	"chaosctl/reports/timeline"
 )
@@ -211,10 +212,7 @@ func (p printer) excuses(t timeline.Timeline) {
 		return
 	}
 	for _, e := range all[:min(len(all), maxExcuses)] {
-		nodes := make([]string, len(e.Nodes))
-		for i, name := range e.Nodes {
-			nodes[i] = printable(t.Roles.LabelOf(name))
-		}
+		nodes := each.Map(e.Nodes, func(name string) string { return printable(t.Roles.LabelOf(name)) })
 		until := "the end"
 		if e.UntilMS != nil {
 			until = fmt.Sprintf("%.3f", *e.UntilMS/1000)

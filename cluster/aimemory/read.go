@@ -11,6 +11,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/httpclient"
 	"chaosctl/internal/input/bounded"
+	"chaosctl/internal/sys/wait"
 )
 
 const (
@@ -45,7 +46,7 @@ func (a *Adapter) ReadAllFields(ctx context.Context, n cluster.NodeConfig, names
 
 // Read implements cluster.FieldStore.
 func (a *Adapter) Read(ctx context.Context, n cluster.NodeConfig, id string) (row cluster.Row, found bool, err error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, a.timeout, fmt.Errorf("no response within %v", a.timeout))
+	ctx, cancel := wait.ResponseTimeout(ctx, a.timeout)
 	defer cancel()
 	var answer struct{ Memory memory }
 	err = a.get(ctx, memoryURL(n, id), &answer)

@@ -8,6 +8,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/httpclient"
+	"chaosctl/internal/sys/wait"
 )
 
 // maxAnswer is the number of bytes that are read of the answer to a change. It may contain the memory.
@@ -94,7 +95,7 @@ func readAcknowledgement(code int, content []byte, isValid func(answer) bool) cl
 func (a *Adapter) send(
 	ctx context.Context, what, method, url string, body []byte, sent func(),
 ) (result cluster.WriteResult, content []byte) {
-	ctx, cancel := context.WithTimeoutCause(ctx, a.timeout, fmt.Errorf("no response within %v", a.timeout))
+	ctx, cancel := wait.ResponseTimeout(ctx, a.timeout)
 	defer cancel()
 	answer, err := a.client.Do(ctx, httpclient.Request{
 		Method: method, URL: url, Header: a.header(), Body: body, Sent: sent, MaxAnswer: maxAnswer,

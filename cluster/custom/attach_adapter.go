@@ -83,7 +83,7 @@ func (a *adapter) probe(ctx context.Context, n cluster.NodeConfig, read func(con
 		return a.do(ctx, check, request.Call{Variables: a.variables(n), Timeout: attach.ProbeTimeout}).Err()
 	}
 	reader := cmp.Or(a.requests.read, a.requests.readAll)
-	ctx, cancel := request.WithTimeout(ctx, attach.ProbeTimeout)
+	ctx, cancel := wait.ResponseTimeout(ctx, attach.ProbeTimeout)
 	defer cancel()
 	if serves && (reader != nil || a.driver != nil) {
 		return read(ctx)
@@ -189,7 +189,7 @@ func (a *adapter) deleteListed(ctx context.Context, store keyStore, lister, writ
 	if store.list == nil {
 		return 0, nil
 	}
-	limited, cancel := request.WithTimeout(ctx, max(a.requests.readAll.Spec().Timeout, removalPatience))
+	limited, cancel := wait.ResponseTimeout(ctx, max(a.requests.readAll.Spec().Timeout, removalPatience))
 	defer cancel()
 	ids, err := store.list(limited, lister, prefix)
 	if store.delete == nil {

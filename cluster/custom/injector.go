@@ -177,7 +177,7 @@ func repeat(ctx context.Context, attempt func(context.Context) error) (last erro
 
 // awaitEvidence repeats the evidence until it holds, because a service may need a moment to react.
 func (n *nodeSteps) awaitEvidence(ctx context.Context) error {
-	ctx, cancel := request.WithTimeout(ctx, n.steps.evidence.Timeout())
+	ctx, cancel := wait.ResponseTimeout(ctx, n.steps.evidence.Timeout())
 	defer cancel()
 	return repeat(ctx, func(ctx context.Context) error { return n.do(ctx, n.steps.evidence) })
 }

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"chaosctl/cluster"
-	"chaosctl/cluster/custom/internal/request"
 	"chaosctl/internal/sys/joined"
+	"chaosctl/internal/sys/wait"
 )
 
 // leaderFinder asks the nodes for their leader.
@@ -36,7 +36,7 @@ func (f leaderFinder) findLeader(
 	ctx context.Context, nodes []cluster.NodeConfig, timeout time.Duration, ask func(context.Context, cluster.NodeConfig) (string, error),
 ) (int, error) {
 	askOne := func(ctx context.Context, n cluster.NodeConfig) (int, error) {
-		ctx, cancel := request.WithTimeout(ctx, timeout)
+		ctx, cancel := wait.ResponseTimeout(ctx, timeout)
 		defer cancel()
 		text, err := ask(ctx, n)
 		if err != nil {

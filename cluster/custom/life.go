@@ -12,9 +12,9 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/custom/internal/expand"
-	"chaosctl/cluster/custom/internal/request"
 	"chaosctl/internal/sys/container"
 	"chaosctl/internal/sys/filetree"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )
 
@@ -234,7 +234,7 @@ func (s starter) formCluster(ctx context.Context, n cluster.NodeConfig) error {
 
 func awaitPort(ctx context.Context, address string) error {
 	return cluster.Await(ctx, readyInterval, func(ctx context.Context) error {
-		limited, cancel := request.WithTimeout(ctx, askTimeout)
+		limited, cancel := wait.ResponseTimeout(ctx, askTimeout)
 		defer cancel()
 		return cluster.CheckListening(limited, address)
 	})
@@ -252,7 +252,7 @@ func (s starter) awaitExposedPort(ctx context.Context, n cluster.NodeConfig) err
 		return err
 	}
 	return cluster.Await(ctx, readyInterval, func(ctx context.Context) error {
-		limited, cancel := request.WithTimeout(ctx, askTimeout)
+		limited, cancel := wait.ResponseTimeout(ctx, askTimeout)
 		defer cancel()
 		for _, port := range ports {
 			if cluster.CheckListening(limited, net.JoinHostPort(expand.HostOf(n.Address()), port)) == nil {

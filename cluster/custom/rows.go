@@ -12,6 +12,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/custom/internal/request"
+	"chaosctl/internal/sys/wait"
 )
 
 // separator ends the namespace in a key of the service, which has no namespaces.
@@ -81,7 +82,7 @@ func (s *rowStore) Delete(ctx context.Context, n cluster.NodeConfig, d cluster.D
 
 // Read implements cluster.RowReader.
 func (a readingAdapter) Read(ctx context.Context, n cluster.NodeConfig, id string) (row cluster.Row, found bool, err error) {
-	ctx, cancel := request.WithTimeout(ctx, cmp.Or(a.requests.read.Timeout(), a.timeout))
+	ctx, cancel := wait.ResponseTimeout(ctx, cmp.Or(a.requests.read.Timeout(), a.timeout))
 	defer cancel()
 	return a.read(ctx, n, id)
 }

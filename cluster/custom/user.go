@@ -1,42 +1,26 @@
 package custom
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
-	"os/user"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"syscall"
 
 	"chaosctl/cluster/custom/internal/expand"
+	"chaosctl/internal/sys/procs"
 	"chaosctl/internal/sys/runas"
 )
 
 // findUser looks up a name or a number. A number needs no account.
 func findUser(name string) (account string, ids *syscall.Credential, err error) {
-	found, err := user.Lookup(name)
-	if number, notNumber := strconv.ParseUint(name, 10, 32); err != nil && notNumber == nil {
-		if found, err = user.LookupId(name); err != nil {
-			return name, &syscall.Credential{Uid: uint32(number), Gid: uint32(number)}, nil //nolint:nilerr // a number needs no account
-		}
-	}
+	found, ids, err := procs.FindUser(name)
 	if err != nil {
 		return "", nil, fmt.Errorf("this host has no user %q: install the package of the service, or use nobody", name)
 	}
-	uid, uidErr := strconv.ParseUint(found.Uid, 10, 32)
-	gid, gidErr := strconv.ParseUint(found.Gid, 10, 32)
-	ids = &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}
-	groups, _ := found.GroupIds() // the primary group may be enough
-	for _, group := range groups {
-		if id, err := strconv.ParseUint(group, 10, 32); err == nil {
-			ids.Groups = append(ids.Groups, uint32(id))
-		}
-	}
-	return found.Username, ids, errors.Join(uidErr, gidErr)
+	return found.Username, ids, nil
 }
 
 // setUser has a command run as node.user, who gets the folder of the node.

@@ -9,6 +9,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/custom/internal/expand"
 	"chaosctl/cluster/custom/internal/request"
+	"chaosctl/internal/sys/wait"
 )
 
 // pollInterval is the time between two attempts of a step that waits for the result of a write.
@@ -63,7 +64,7 @@ func (s *session) poll(ctx context.Context, step *request.Request, v expand.Vari
 	if !step.IsRead() {
 		return s.exchange(ctx, step, v, nil)
 	}
-	ctx, cancel := request.WithTimeout(ctx, cmp.Or(step.Timeout(), s.timeout))
+	ctx, cancel := wait.ResponseTimeout(ctx, cmp.Or(step.Timeout(), s.timeout))
 	defer cancel()
 	_ = cluster.Await(ctx, pollInterval, func(ctx context.Context) error { // got has the reason
 		attempt := s.exchange(ctx, step, v, nil)

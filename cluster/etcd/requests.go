@@ -12,6 +12,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/httpclient"
 	"chaosctl/internal/input/bounded"
+	"chaosctl/internal/sys/wait"
 )
 
 // pair is a key with its value. JSON has both in base64.
@@ -96,7 +97,7 @@ type rangeAnswer struct {
 
 // Read implements cluster.RowReader by a linearizable read.
 func (a *Adapter) Read(ctx context.Context, n cluster.NodeConfig, id string) (row cluster.Row, found bool, err error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, a.options.Timeout, fmt.Errorf("no response within %v", a.options.Timeout))
+	ctx, cancel := wait.ResponseTimeout(ctx, a.options.Timeout)
 	defer cancel()
 	var answer rangeAnswer
 	if _, err := a.ask(ctx, n, rangePath, rangeRequest{Key: []byte(id)}, &answer); err != nil || len(answer.KVs) == 0 {
@@ -127,7 +128,7 @@ func (a *Adapter) ReadAll(ctx context.Context, n cluster.NodeConfig, namespace s
 // change sends a request once. A status that blames the request means that it had no effect. After any other error, etcd may still
 // apply it.
 func (a *Adapter) change(ctx context.Context, n cluster.NodeConfig, path string, request any, sent func(), into any) cluster.WriteResult {
-	ctx, cancel := context.WithTimeoutCause(ctx, a.options.Timeout, fmt.Errorf("no response within %v", a.options.Timeout))
+	ctx, cancel := wait.ResponseTimeout(ctx, a.options.Timeout)
 	defer cancel()
 	answer, err := a.send(ctx, n, path, request, sent, into)
 	result := cluster.WriteResult{Code: answer.Code}

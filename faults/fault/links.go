@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"chaosctl/cluster/lab"
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 )
 
@@ -147,10 +148,7 @@ func toInt64(n uint64) int64 { return int64(min(n, math.MaxInt64)) }
 // groups divides the nodes into groups that reach only each other if the links are cut. It returns nil if all nodes can still exchange
 // messages in some direction, perhaps through others.
 func groups(cut []lab.Link, nodes int) [][]int {
-	isCut := map[lab.Link]bool{}
-	for _, l := range cut {
-		isCut[l] = true
-	}
+	isCut := each.Set(cut)
 	var groups [][]int
 	for node := range nodes {
 		joined := []int{node}

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
 )
 
@@ -154,12 +155,7 @@ func (s *adaptiveSource) add(r *metrics.Record) {
 }
 
 func (s *adaptiveSource) report(facts *metrics.CampaignInfo) {
-	missing := 0
-	for _, stats := range s.schedules {
-		if stats.finished == 0 {
-			missing++
-		}
-	}
+	missing := each.Count(s.schedules, func(stats scheduleStats) bool { return stats.finished == 0 })
 	if missing > 0 && facts.Stopped == "" {
 		facts.Stopped = fmt.Sprintf("%d of %d schedules did not run: give the campaign more time or cycles", missing, len(s.schedules))
 	}

@@ -13,6 +13,7 @@ import (
 	"chaosctl/cluster/system"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/schedule"
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/usage"
 	"chaosctl/metrics/check"
 )
@@ -176,12 +177,8 @@ func (p *Plan) faultSpecs() []string {
 
 // label names a fault in file names. Variants of one fault get different labels.
 func (p *Plan) label(index int) string {
-	name, variant := p.Schedules[index].Name, 1
-	for _, f := range p.Schedules[:index] {
-		if f.Name == name {
-			variant++
-		}
-	}
+	name := p.Schedules[index].Name
+	variant := 1 + each.Count(p.Schedules[:index], func(f schedule.Schedule) bool { return f.Name == name })
 	if variant == 1 {
 		return name
 	}

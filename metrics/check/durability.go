@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/model"
@@ -50,7 +51,7 @@ func ackedLost(n *model.Rows, end clusterRead) metrics.Finding {
 			absent = append(absent, op.Key)
 		}
 	}
-	absent = unique(absent) // a later write of a key has replaced the earlier ones
+	absent = each.Unique(absent) // a later write of a key has replaced the earlier ones
 	switch {
 	case len(absent) > 0 && end.Stage != history.AtFinal:
 		return end.lost(n.Model, absent, counted(n.History, "%d", "acknowledged writes were on no node"), len(absent))
@@ -213,7 +214,8 @@ func crashDurability(n *model.Rows) metrics.Finding {
 	case len(nodes) == 0:
 		return NotTested("no node was killed and showed its intact disk after its restart")
 	case len(absent) > 0:
-		return fail(gating, unique(absent), counted(n.History, "%[1]d of %[2]d", "writes that %[3]s had acknowledged were not on its own disk after its restart"),
+		return fail(gating, each.Unique(absent),
+			counted(n.History, "%[1]d of %[2]d", "writes that %[3]s had acknowledged were not on its own disk after its restart"),
 			len(absent), acked, n.Roles.Labels(slices.Compact(nodes)))
 	case len(unread) > 0:
 		return inconclusive(gating, "%s was not read in full between its restart and its return to the cluster", n.Roles.Labels(unread))

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"chaosctl/internal/input/clip"
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/model"
@@ -143,7 +144,7 @@ func repeatedWrites(n *model.Rows, sameValue bool) []string {
 		}
 		seen[write] = true
 	}
-	return unique(repeated)
+	return each.Unique(repeated)
 }
 
 // concurrentOperations returns two operations of one client that overlap, or nil.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
@@ -80,11 +81,8 @@ func withOperations(f metrics.Finding, h *history.History, operations []*history
 		}
 		return f
 	}
-	keys := make([]string, len(operations))
-	for i, op := range operations {
-		keys[i] = op.Key
-	}
-	return withKeys(f, unique(keys))
+	keys := each.Map(operations, func(op *history.Operation) string { return op.Key })
+	return withKeys(f, each.Unique(keys))
 }
 
 func withNumber[N int | float64](f metrics.Finding, name string, value N) metrics.Finding {
@@ -109,16 +107,3 @@ func counted(h *history.History, count, statement string) string {
 
 // noRequiredWrites is the reason of checkers that need an acknowledged write.
 const noRequiredWrites = "no write was acknowledged that must still exist"
-
-// unique returns each key once, in order of appearance.
-func unique(keys []string) []string {
-	seen := make(map[string]bool, len(keys))
-	var result []string
-	for _, key := range keys {
-		if !seen[key] {
-			seen[key] = true
-			result = append(result, key)
-		}
-	}
-	return result
-}

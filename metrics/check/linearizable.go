@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/index"
@@ -55,7 +56,7 @@ func linearizableKeys(n *model.Rows) metrics.Finding {
 		}
 	}
 	// The search ignores deletes that found no row, and lets a rollback undo even a change that began after it.
-	violations = unique(append(violations, n.StaleReads(model.ServiceSession).Stale...))
+	violations = each.Unique(append(violations, n.StaleReads(model.ServiceSession).Stale...))
 	switch slices.SortFunc(violations, index.CompareKeys); {
 	case len(violations) > 0:
 		return fail(true, violations, "the operations on %d of %d keys have no order that agrees with real time", len(violations), len(keys))

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/model"
@@ -72,9 +73,7 @@ func (v *violations) add(what string, proof ...*history.Operation) {
 	}
 	v.first = what
 	for _, op := range proof {
-		if !slices.Contains(v.operations, op.Index) {
-			v.operations = append(v.operations, op.Index)
-		}
+		v.operations = each.AppendNew(v.operations, op.Index)
 	}
 }
 

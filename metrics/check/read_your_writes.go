@@ -1,6 +1,7 @@
 package check
 
 import (
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/model"
@@ -33,7 +34,7 @@ func clientReads(n *model.Rows) metrics.Finding {
 	case found.Bounded == 0:
 		return NotTested("no client read a key that it had written")
 	case len(found.Stale) > 0:
-		return fail(true, unique(found.Stale), "%d of %d reads missed what their client had written before%s",
+		return fail(true, each.Unique(found.Stale), "%d of %d reads missed what their client had written before%s",
 			len(found.Stale), found.Bounded, staleValue(n.History, found.Example))
 	}
 	return withNumber(pass(true), "reads", found.Bounded)

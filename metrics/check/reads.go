@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/model"
@@ -111,13 +112,7 @@ func (c clusterRead) requireAll(f metrics.Finding) metrics.Finding {
 
 // readsAfterStart returns every full read after the first write, in the order they were made.
 func readsAfterStart(h *history.History) []history.Observation {
-	var reads []history.Observation
-	for _, o := range h.Observations {
-		if o.Stage != history.AtStart && o.Readable() {
-			reads = append(reads, o)
-		}
-	}
-	return reads
+	return each.Filter(h.Observations, func(o history.Observation) bool { return o.Stage != history.AtStart && o.Readable() })
 }
 
 // allReads adds to readsAfterStart each read of one key, as a reading of one row.

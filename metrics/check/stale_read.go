@@ -1,6 +1,7 @@
 package check
 
 import (
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/model"
@@ -30,7 +31,7 @@ func staleRead(n *model.Rows) metrics.Finding {
 	}
 	switch {
 	case len(found.Stale) > 0:
-		return fail(gating, unique(found.Stale), "%d of %d reads missed what their node had acknowledged or shown before%s",
+		return fail(gating, each.Unique(found.Stale), "%d of %d reads missed what their node had acknowledged or shown before%s",
 			len(found.Stale), max(found.Reads, len(found.Stale)), staleValue(n.History, found.Example))
 	case found.Reads == 0:
 		return NotTested("no key was read alone")

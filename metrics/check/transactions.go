@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/isolation"
@@ -203,5 +204,5 @@ func differentKeys(one, other history.Observation) []string {
 			keys = append(keys, r.Key)
 		}
 	}
-	return unique(keys)
+	return each.Unique(keys)
 }

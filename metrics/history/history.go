@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"chaosctl/internal/sys/each"
 )
 
 // NodeName returns the identifier of a node in records and file names. People read Roles.Label.
@@ -246,13 +248,7 @@ func (h *History) IsControl() bool { return h.Expectations.Control && len(h.Faul
 
 // ObservationsAt returns the observations of a stage in the order they were made.
 func (h *History) ObservationsAt(stage Stage) []Observation {
-	var found []Observation
-	for _, o := range h.Observations {
-		if o.Stage == stage {
-			found = append(found, o)
-		}
-	}
-	return found
+	return each.Filter(h.Observations, func(o Observation) bool { return o.Stage == stage })
 }
 
 // LastObservationsAt returns the last observation of each node at a stage, ordered by node. If the cycle had the stage several
@@ -270,22 +266,12 @@ func (h *History) LastObservationsAt(stage Stage) []Observation {
 			last[o.Node] = o
 		}
 	}
-	found := make([]Observation, 0, len(last))
-	for _, node := range slices.Sorted(maps.Keys(last)) {
-		found = append(found, last[node])
-	}
-	return found
+	return each.Map(slices.Sorted(maps.Keys(last)), func(node int) Observation { return last[node] })
 }
 
 // Acked returns the acknowledged writes in the order of their index. Deletes and reads are left out.
 func (h *History) Acked() []Operation {
-	var acked []Operation
-	for _, op := range h.Operations {
-		if op.Kind == Write && op.Outcome == OK {
-			acked = append(acked, op)
-		}
-	}
-	return acked
+	return each.Filter(h.Operations, func(op Operation) bool { return op.Kind == Write && op.Outcome == OK })
 }
 
 // RejoinedAt returns when a restarted node could last reach the other nodes again, or Never.

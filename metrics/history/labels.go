@@ -3,6 +3,8 @@ package history
 import (
 	"strconv"
 	"strings"
+
+	"chaosctl/internal/sys/each"
 )
 
 // Label returns the name of a node for people: "db/node3", or "node3" without roles. Identifiers and file names use NodeName.
@@ -16,11 +18,7 @@ func (r Roles) Label(node int) string {
 
 // Labels returns the labels of nodes, separated by commas.
 func (r Roles) Labels(nodes []int) string {
-	labels := make([]string, len(nodes))
-	for i, node := range nodes {
-		labels[i] = r.Label(node)
-	}
-	return strings.Join(labels, ", ")
+	return strings.Join(each.Map(nodes, r.Label), ", ")
 }
 
 // LabelOf returns the label for a NodeName, and any other string unchanged.

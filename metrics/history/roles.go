@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"chaosctl/internal/sys/each"
 )
 
 // Role is a group of nodes that run the same program.
@@ -89,16 +91,12 @@ func (r Roles) filter(size int, keep func(Role) bool) []int {
 
 // Serving returns the nodes that clients write to and read, without the given ones.
 func (h *History) Serving(except ...int) []int {
-	return without(h.Roles.Serving(h.Expectations.Nodes), except)
+	return each.Without(h.Roles.Serving(h.Expectations.Nodes), except)
 }
 
 // Holding returns the nodes that hold data, without the given ones.
 func (h *History) Holding(except ...int) []int {
-	return without(h.Roles.Holding(h.Expectations.Nodes), except)
-}
-
-func without(nodes, others []int) []int {
-	return slices.DeleteFunc(nodes, func(node int) bool { return slices.Contains(others, node) })
+	return each.Without(h.Roles.Holding(h.Expectations.Nodes), except)
 }
 
 // MustServe reports whether the system has to accept changes while some nodes are down. With roles, that needs a node of each group,
@@ -106,7 +104,7 @@ func without(nodes, others []int) []int {
 func (h *History) MustServe(down []int) bool {
 	down = slices.DeleteFunc(slices.Clone(down), func(node int) bool { return h.Roles.Of(node).Optional })
 	for _, role := range h.Roles {
-		if len(without(h.Roles.filter(h.Roles.Size(), role.CanReplace), down)) == 0 {
+		if len(each.Without(h.Roles.filter(h.Roles.Size(), role.CanReplace), down)) == 0 {
 			return false
 		}
 	}
@@ -116,7 +114,7 @@ func (h *History) MustServe(down []int) bool {
 	e := h.Expectations
 	backEnds := h.Roles.filter(e.Nodes, Role.IsBackEnd)
 	majority := len(backEnds)/2 + 1
-	return len(down) == 0 || !e.Guarantees.ManualFailover && len(h.Holding(down...)) >= e.Quorum && len(without(backEnds, down)) >= majority
+	return len(down) == 0 || !e.Guarantees.ManualFailover && len(h.Holding(down...)) >= e.Quorum && len(each.Without(backEnds, down)) >= majority
 }
 
 // Answering returns the nodes that must be readable while some nodes are down. A front end needs the nodes behind it.
@@ -166,7 +164,7 @@ func (h *History) ReliesOnRestartUntil(w FaultWindow, node int) time.Duration {
 // recoveryDeadline returns when the nodes of a fault had to serve one that uses them.
 func recoveryDeadline(h *History, w FaultWindow, user int) time.Duration {
 	returned := max(w.InjectStarted, w.Healed)
-	for _, node := range without(slices.Concat(w.Nodes, w.Guests), []int{user}) {
+	for _, node := range each.Without(slices.Concat(w.Nodes, w.Guests), []int{user}) {
 		i := slices.IndexFunc(h.Restarts, func(r Restart) bool { return r.Node == node && r.Started > w.InjectStarted && r.Rejoined != Never })
 		if i >= 0 && w.MayLeaveDown() {
 			returned = max(returned, h.Restarts[i].Rejoined)

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"math"
 	"slices"
+
+	"chaosctl/internal/sys/each"
 )
 
 // Newcombe returns the interval of the difference between two probabilities, the first minus the second, for an
@@ -78,10 +80,7 @@ func MannWhitney(a, b []float64) (p, shift float64) {
 		x     float64
 		fromB bool
 	}
-	all := make([]value, 0, len(a)+len(b))
-	for _, x := range a {
-		all = append(all, value{x, false})
-	}
+	all := each.Map(a, func(x float64) value { return value{x, false} })
 	for _, x := range b {
 		all = append(all, value{x, true})
 	}

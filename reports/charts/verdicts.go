@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
 )
 
@@ -51,13 +52,7 @@ type FaultCycles struct {
 }
 
 func (f FaultCycles) count(v metrics.Verdict) int {
-	n := 0
-	for _, other := range f.Verdicts {
-		if other == v {
-			n++
-		}
-	}
-	return n
+	return each.Count(f.Verdicts, func(other metrics.Verdict) bool { return other == v })
 }
 
 const verdictRow = verdictHeight + 28

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/check"
 	"chaosctl/reports"
@@ -111,9 +112,7 @@ func (c *campaign) readJudge(checkers []check.Checker) {
 
 // addProblem notes a file that cannot be read.
 func (c *campaign) addProblem(err error) {
-	if problem := fmt.Sprintf("%s: %s", c.Dir, c.withoutFolder(err.Error())); !slices.Contains(c.problems, problem) {
-		c.problems = append(c.problems, problem)
-	}
+	c.problems = each.AppendNew(c.problems, fmt.Sprintf("%s: %s", c.Dir, c.withoutFolder(err.Error())))
 }
 
 // addDamage notes evidence that cannot be read, so that the campaign cannot pass.

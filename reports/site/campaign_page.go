@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
 	"chaosctl/reports/charts"
 	"chaosctl/reports/internal/repetition"
@@ -33,9 +34,7 @@ func (p campaignPage) Notes() (notes []string) {
 			fault = "a fault"
 		}
 		for _, limit := range f.Limits {
-			if note := "Limit of " + fault + ": " + limit; !slices.Contains(notes, note) {
-				notes = append(notes, note)
-			}
+			notes = each.AppendNew(notes, "Limit of "+fault+": "+limit)
 		}
 	}
 	return notes

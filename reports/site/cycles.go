@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/reports/charts"
@@ -145,12 +146,7 @@ func markNotable(faults []faultCycles, total int) {
 		if i := slices.IndexFunc(f.cycles, func(c *cycle) bool { return c.Verdict != metrics.Pass && c.Verdict != metrics.Fail }); i > 0 {
 			mark(f.cycles[i], f.cycles[i].Verdict.String())
 		}
-		var converged []*cycle
-		for _, c := range f.cycles {
-			if c.Converged {
-				converged = append(converged, c)
-			}
-		}
+		converged := each.Filter(f.cycles, func(c *cycle) bool { return c.Converged })
 		if len(converged) > 2 {
 			slices.SortStableFunc(converged, func(a, b *cycle) int { return cmp.Compare(a.Convergence, b.Convergence) })
 			mark(converged[len(converged)/2], "median")

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"chaosctl/internal/input/faultexpr"
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/check"
 )
@@ -109,10 +110,7 @@ func brokenIn(r metrics.Record) map[string]bool {
 	if r.Verdict != metrics.Fail {
 		return nil
 	}
-	broken := map[string]bool{}
-	for _, name := range r.BrokenGuarantees() {
-		broken[name] = true
-	}
+	broken := each.Set(r.BrokenGuarantees())
 	for _, f := range r.Findings {
 		if checker, _ := check.Find(nil, f.Checker); f.Gating && f.Verdict == metrics.Fail && cmp.Or(f.Guarantee, checker.Guarantee) == "" {
 			broken[otherChecks] = true

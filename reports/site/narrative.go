@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
 	"chaosctl/reports/internal/known"
 )
@@ -145,19 +146,11 @@ func firstFailure(c *campaign) string {
 func whatWasTested(c *campaign) string {
 	var parts []string
 	if len(c.Phases) > 0 {
-		ran := 0
-		for _, p := range c.Phases {
-			if p.WasRun {
-				ran++
-			}
-		}
+		ran := each.Count(c.Phases, func(p phase) bool { return p.WasRun })
 		parts = append(parts, fmt.Sprintf("%d of %d phases of a release test.", ran, len(c.Phases)))
 	}
 	if len(c.cycles) > 0 {
-		var faults []string
-		for _, f := range c.Summary.Faults {
-			faults = append(faults, f.Fault)
-		}
+		faults := each.Map(c.Summary.Faults, func(f metrics.FaultSummary) string { return f.Fault })
 		const most = 6
 		named := strings.Join(faults[:min(len(faults), most)], ", ")
 		if len(faults) > most {

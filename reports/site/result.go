@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"chaosctl/internal/metrics/problem"
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
 	"chaosctl/reports"
 	"chaosctl/reports/charts"
@@ -98,8 +99,7 @@ func newResult(c *campaign, pages, trials []*cyclePage) result {
 		}
 	}
 	if s.Search != nil {
-		chart := behaviourChart(s.Search, c.cycles)
-		r.Behaviour = &chart
+		r.Behaviour = new(behaviourChart(s.Search, c.cycles))
 	}
 	for i := range c.cycles {
 		if c.cycles[i].outage != nil {
@@ -130,9 +130,6 @@ func behaviourChart(search *metrics.SearchSummary, cycles []cycle) charts.Chart 
 		offset := c.started.Sub(origin)
 		offsets[c.started.UnixNano()], end = offset, max(end, offset+c.duration)
 	}
-	times := make([]time.Duration, len(search.FirstSeen))
-	for i, at := range search.FirstSeen {
-		times[i] = offsets[at.UnixNano()]
-	}
+	times := each.Map(search.FirstSeen, func(at time.Time) time.Duration { return offsets[at.UnixNano()] })
 	return charts.NewBehaviour(times, offsets[search.LastQuarter.UnixNano()], end)
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"chaosctl/internal/input/secret"
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/check"
 )
 
@@ -123,11 +124,7 @@ func findCampaigns(sources []string) ([]string, error) {
 		if err != nil {
 			return nil, err
 		}
-		for _, dir := range found {
-			if !slices.Contains(dirs, dir) {
-				dirs = append(dirs, dir)
-			}
-		}
+		dirs = each.AppendNew(dirs, found...)
 	}
 	return dirs, nil
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
@@ -15,13 +16,7 @@ func moment(kind Kind, at time.Duration, nodes ...int) Event {
 	return Event{At: Offset(at), Until: Offset(at), Kind: kind, Nodes: names(nodes)}
 }
 
-func names(nodes []int) []string {
-	names := make([]string, len(nodes))
-	for i, node := range nodes {
-		names[i] = history.NodeName(node)
-	}
-	return names
-}
+func names(nodes []int) []string { return each.Map(nodes, history.NodeName) }
 
 // faults returns the beginning and the end of each fault. The end of a kill is the restart of the node.
 func faults(h *history.History) []Event {

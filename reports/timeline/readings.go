@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 )
 
@@ -60,9 +61,7 @@ func newReading(round []history.Observation, show func(history.Observation) Show
 	for _, o := range round {
 		shown := show(o)
 		e.Until, e.ends[o.Ended] = max(e.Until, Offset(o.Ended)), shown.place()
-		if !slices.Contains(e.Nodes, shown.Node) {
-			e.Nodes = append(e.Nodes, shown.Node)
-		}
+		e.Nodes = each.AppendNew(e.Nodes, shown.Node)
 		if i := slices.IndexFunc(e.Shown, func(other Shown) bool { return other.place() == shown.place() }); i >= 0 {
 			e.Shown[i].add(shown)
 		} else {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
 	"chaosctl/reports"
 )
@@ -67,10 +68,7 @@ func readPart(dir string, phase int, node string, check func(*checklist)) Part {
 	check(l)
 	l.checkRecorded()
 	p.Checks = l.checks
-	var verdicts []metrics.Verdict
-	for _, c := range p.Checks {
-		verdicts = append(verdicts, c.Verdict)
-	}
+	verdicts := each.Map(p.Checks, func(c Check) metrics.Verdict { return c.Verdict })
 	p.Verdict = metrics.Merge(verdicts...)
 	return p
 }

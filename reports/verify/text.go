@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
 	"chaosctl/reports"
 )
@@ -52,12 +53,7 @@ func Print(w io.Writer, r Report, style reports.Style, allChecks bool) error {
 }
 
 func countPassed(checks []Check) string {
-	passed := 0
-	for _, c := range checks {
-		if c.Verdict == metrics.Pass {
-			passed++
-		}
-	}
+	passed := each.Count(checks, func(c Check) bool { return c.Verdict == metrics.Pass })
 	return fmt.Sprintf("%d of %d checks passed", passed, len(checks))
 }
 

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 	"sync"
+
+	"chaosctl/internal/sys/each"
 )
 
 type responderKey struct{}
@@ -24,9 +26,7 @@ func WithResponders(ctx context.Context) (_ context.Context, responders func() [
 		AnsweredBy(ctx, node) // a reading may be part of an operation
 		mu.Lock()
 		defer mu.Unlock()
-		if !slices.Contains(nodes, node) {
-			nodes = append(nodes, node)
-		}
+		nodes = each.AppendNew(nodes, node)
 	}
 	return context.WithValue(ctx, responderKey{}, report), func() []int {
 		mu.Lock()

@@ -107,8 +107,7 @@ func (f *federation) converge(ctx context.Context, system cluster.System, nodes 
 	for ctx.Err() == nil {
 		missing, err := f.read(ctx, system, nodes, acked)
 		if err == nil && missing == 0 {
-			elapsed := metrics.Milliseconds(time.Since(began))
-			f.ConvergeMS = &elapsed
+			f.ConvergeMS = new(metrics.Milliseconds(time.Since(began)))
 			return
 		}
 		if !wait.Sleep(ctx, readInterval) {

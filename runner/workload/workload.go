@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/sys/each"
 	"chaosctl/runner/load"
 )
 
@@ -38,11 +39,7 @@ func All() []Workload {
 
 // Names returns the names of the built-in workloads.
 func Names() []string {
-	var names []string
-	for _, w := range All() {
-		names = append(names, w.Name)
-	}
-	return names
+	return each.Map(All(), func(w Workload) string { return w.Name })
 }
 
 // Options are the parameters of a plan. Equal options give equal plans.

@@ -14,6 +14,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/system"
+	"chaosctl/internal/sys/each"
 )
 
 var _ cluster.Transactor = (*Adapter)(nil)
@@ -117,10 +118,7 @@ func (c *connection) runSteps(ctx context.Context, t cluster.Transaction, level 
 }
 
 func (c *connection) readLocally(ctx context.Context, t cluster.Transaction) (lists [][]int, err error) {
-	keys := make([]string, len(t.Steps))
-	for i, s := range t.Steps {
-		keys[i] = strconv.Itoa(s.Key)
-	}
+	keys := each.Map(t.Steps, func(s cluster.Step) string { return strconv.Itoa(s.Key) })
 	err = c.query(ctx, &lists, localSQL, t.Namespace, "{"+strings.Join(keys, ",")+"}")
 	return lists, err
 }

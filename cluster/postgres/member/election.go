@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"os"
 	"time"
+
+	"chaosctl/internal/sys/wait"
 )
 
 // step looks at the other members and does what is due: to follow a new primary, or to become it.
@@ -196,9 +198,7 @@ func (m *member) runForPrimary(ctx context.Context, peers map[int]Status) error 
 // vote reports whether the member agrees that another one becomes the primary. It stops following the old one first, so that this
 // one cannot count on it for further writes.
 func (m *member) vote(ctx context.Context, c candidacy) bool {
-	select {
-	case <-m.turn:
-	case <-ctx.Done():
+	if !wait.For(ctx, m.turn) {
 		return false
 	}
 	defer func() { m.turn <- struct{}{} }()

@@ -13,6 +13,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"chaosctl/cluster/postgres"
+	"chaosctl/internal/sys/each"
 )
 
 // Port is the port of the PostgreSQL server of a member.
@@ -91,10 +92,7 @@ func (s *server) query(ctx context.Context, sql string) ([]string, error) {
 	if err != nil || len(results[0].Rows) == 0 {
 		return nil, err
 	}
-	var columns []string
-	for _, column := range results[0].Rows[0] {
-		columns = append(columns, string(column))
-	}
+	columns := each.Map(results[0].Rows[0], func(column []byte) string { return string(column) })
 	return columns, nil
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )
 
@@ -95,9 +96,7 @@ func (r *repeatedCut) start(ctx context.Context, links []lab.Link) (lab.Impairme
 		defer close(r.stopped)
 		ticks := time.Tick(r.interval)
 		for isCut := true; waiting.Err() == nil; isCut = !isCut { // after a slow change, select might prefer the tick
-			select {
-			case <-ticks:
-			case <-waiting.Done():
+			if !wait.For(waiting, ticks) {
 				return
 			}
 			change := r.cut
@@ -140,9 +139,7 @@ func (r *repeatedCut) heal(ctx context.Context) error {
 // Heal implements lab.Impairment.
 func (r *repeatedCut) Heal(ctx context.Context) error {
 	r.stop()
-	select {
-	case <-r.stopped:
-	case <-ctx.Done():
+	if !wait.For(ctx, r.stopped) {
 		return context.Cause(ctx)
 	}
 	return r.heal(ctx)

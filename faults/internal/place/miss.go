@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/protocol"
 	"chaosctl/internal/sys/proxy"
 	"chaosctl/metrics/history"
@@ -114,10 +115,7 @@ func (m miss) listing() string {
 	entries := slices.SortedFunc(maps.Values(byName), func(a, b protocol.Entry) int {
 		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(b.Count, a.Count), cmp.Compare(a.Name, b.Name))
 	})
-	var names []string
-	for _, e := range entries[:min(len(entries), maxListed)] {
-		names = append(names, e.Name)
-	}
+	names := each.Map(entries[:min(len(entries), maxListed)], func(e protocol.Entry) string { return e.Name })
 	text := fmt.Sprintf("during the fault, these links have carried %q", names)
 	if len(entries) > maxListed {
 		text += fmt.Sprintf(" and %d more", len(entries)-maxListed)

@@ -8,6 +8,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )
 
@@ -79,7 +80,7 @@ func (c crashLoop) run(ctx context.Context, t fault.Target, n fault.Node, w *his
 		if isReady {
 			if kill > 0 {
 				w.Facts["restarts"]++
-				wait(ctx, time.Duration(second*float64(c.interval)))
+				wait.Sleep(ctx, time.Duration(second*float64(c.interval)))
 			}
 			releaseRequests(ctx, t, share)
 			if _, err := n.Shutdown(ctx, syscall.SIGKILL, 0); err != nil {
@@ -92,7 +93,7 @@ func (c crashLoop) run(ctx context.Context, t fault.Target, n fault.Node, w *his
 		w.Effective, w.Nodes = true, []int{n.Number}
 		w.Facts["kills"]++
 		t.Pacer.Release(share)
-		wait(ctx, c.down)
+		wait.Sleep(ctx, c.down)
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )
 
@@ -89,7 +90,7 @@ func (r rollout) run(ctx context.Context, t fault.Target, nodes []int, beforeSta
 			return w, interrupted(w, err)
 		}
 		t.Pacer.Release(shareWhenDown / steps)
-		wait(ctx, r.down)
+		wait.Sleep(ctx, r.down)
 		beforeStart(number)
 		if err := n.Start(ctx); err != nil {
 			return w, interrupted(w, err)
@@ -100,7 +101,7 @@ func (r rollout) run(ctx context.Context, t fault.Target, nodes []int, beforeSta
 		t.Pacer.AwaitService(ctx)
 		t.Pacer.Release(shareWhenUp / steps)
 		t.Pacer.AwaitReleased(ctx)
-		wait(ctx, next-t.Elapsed())
+		wait.Sleep(ctx, next-t.Elapsed())
 	}
 	return w, nil
 }
@@ -119,12 +120,5 @@ func interrupted(w history.FaultWindow, err error) error {
 func releaseRequests(ctx context.Context, t fault.Target, share float64) {
 	if t.Pacer.Release(share); t.Requests != nil {
 		_ = t.Requests.AwaitRecentRequest(ctx) // the next step notices the end of ctx
-	}
-}
-
-func wait(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
 	}
 }

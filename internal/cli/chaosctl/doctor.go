@@ -10,6 +10,7 @@ import (
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/campaign"
 	"chaosctl/internal/runner/catalog"
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/tools/doctor"
 )
 
@@ -100,12 +101,7 @@ func (env Env) diagnose(ctx context.Context, c *cli.Context, settings runner.Cam
 }
 
 func supportStatus(results []doctor.FaultSupport) error {
-	supported := 0
-	for _, r := range results {
-		if r.Supported {
-			supported++
-		}
-	}
+	supported := each.Count(results, func(r doctor.FaultSupport) bool { return r.Supported })
 	switch supported {
 	case len(results):
 		return nil

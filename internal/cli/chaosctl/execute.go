@@ -15,6 +15,7 @@ import (
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/campaign"
 	"chaosctl/internal/sys/child"
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/feature"
 	"chaosctl/internal/tools/crashcommand"
 	"chaosctl/internal/tools/releasetest"
@@ -56,10 +57,6 @@ func Execute(r runner.Registry) int {
 // addSystemFolders adds the folders of iptables and mkfs.ext4 to the PATH. Cron and ordinary users do not have them.
 func addSystemFolders() error {
 	folders := filepath.SplitList(os.Getenv("PATH"))
-	for _, folder := range []string{"/usr/sbin", "/sbin"} {
-		if !slices.Contains(folders, folder) {
-			folders = append(folders, folder)
-		}
-	}
+	folders = each.AppendNew(folders, "/usr/sbin", "/sbin")
 	return os.Setenv("PATH", strings.Join(folders, string(filepath.ListSeparator)))
 }

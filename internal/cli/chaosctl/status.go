@@ -13,6 +13,7 @@ import (
 
 	"chaosctl/internal/runner/campaign"
 	"chaosctl/internal/runner/fleet"
+	"chaosctl/internal/sys/each"
 	"chaosctl/reports"
 )
 
@@ -96,10 +97,7 @@ func printStatus(out io.Writer, s fleet.Status) error {
 		})
 	}
 	for _, w := range s.Workers {
-		var doing []string
-		for _, c := range w.Running {
-			doing = append(doing, fmt.Sprintf("%s cycle %d: %s", c.Fault, c.Cycle, c.Stage))
-		}
+		doing := each.Map(w.Running, func(c fleet.Cycle) string { return fmt.Sprintf("%s cycle %d: %s", c.Fault, c.Cycle, c.Stage) })
 		for _, problem := range w.Problems {
 			doing = append(doing, "refuses "+problem)
 		}

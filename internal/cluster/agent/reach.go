@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+
+	"chaosctl/internal/sys/each"
 )
 
 // Reach lists where a node can be reached.
@@ -17,11 +19,7 @@ func (r *Reach) Add(addresses []netip.Addr, listeners []Listener) {
 	if addresses != nil {
 		r.Addresses = addresses
 	}
-	for _, l := range listeners {
-		if !slices.Contains(r.Listeners, l) {
-			r.Listeners = append(r.Listeners, l)
-		}
-	}
+	r.Listeners = each.AppendNew(r.Listeners, listeners...)
 }
 
 // firstEphemeralPort is the default of Linux. A UDP socket from there on belongs to a client.

@@ -14,6 +14,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/sys/wait"
 )
 
 // UnhealthyError reports that a service fails its health probe.
@@ -159,10 +160,7 @@ func (m *Monitor) record(began time.Time, problems []error) *UnhealthyError {
 // Await returns once a probe has passed that began after the call. It returns an *UnhealthyError if the monitor gives up.
 func (m *Monitor) Await(ctx context.Context) error {
 	called := time.Now()
-	select {
-	case m.now <- struct{}{}:
-	default:
-	}
+	wait.Notify(m.now)
 	return m.await(ctx, called)
 }
 

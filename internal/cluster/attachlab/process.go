@@ -12,7 +12,9 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/cluster/agent"
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/sys/wait"
 )
 
 // Only its parent can wait for a process, so the end of a node is polled: quickly after a signal.
@@ -69,10 +71,7 @@ func (p *process) current(ctx context.Context) ([]agent.ProcessID, error) {
 	if err != nil {
 		return nil, err
 	}
-	var pids []int
-	for _, one := range living {
-		pids = append(pids, one.PID)
-	}
+	pids := each.Map(living, func(one agent.Process) int { return one.PID })
 	ids, err := p.agent.Trees(ctx, pids...)
 	switch {
 	case err != nil:
@@ -113,10 +112,7 @@ func (p *process) Signal(sig syscall.Signal) error {
 		return err
 	}
 	defer func() {
-		select {
-		case p.hurry <- struct{}{}:
-		default:
-		}
+		wait.Notify(p.hurry)
 	}()
 	switch sig {
 	case 0:

@@ -14,6 +14,7 @@ import (
 
 	"chaosctl/internal/cluster/attach"
 	"chaosctl/internal/sys/owner"
+	"chaosctl/internal/sys/wait"
 )
 
 const (
@@ -134,10 +135,7 @@ func (f *Forwarder) serve(ctx context.Context, port int, listener *net.TCPListen
 
 // Hurry looks for open ports more often for a while. Call it when the node has started.
 func (f *Forwarder) Hurry() {
-	select {
-	case f.hurry <- struct{}{}:
-	default:
-	}
+	wait.Notify(f.hurry)
 }
 
 // Reset closes all ports until they are found again. Call it when the node has ended.

@@ -2,7 +2,6 @@ package hostlab
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"net/netip"
@@ -11,6 +10,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/cluster/agent"
+	"chaosctl/internal/sys/relay"
 )
 
 type dialFunc = func(context.Context) (*net.TCPConn, error)
@@ -130,8 +130,8 @@ func (i *interception) accept(ctx context.Context, socket agent.Socket, to netip
 	i.mu.Unlock()
 	for _, l := range slices.Backward(layers) {
 		if dial := next; peer >= 0 && selects(l.only, to.Port()) {
-			next = func(context.Context) (*net.TCPConn, error) {
-				near, far, err := connectedPair()
+			next = func(ctx context.Context) (*net.TCPConn, error) {
+				near, far, err := relay.Pair(ctx)
 				if err == nil {
 					go l.handle(far, peer, dial)
 				}
@@ -149,31 +149,11 @@ func (i *interception) accept(ctx context.Context, socket agent.Socket, to netip
 
 // bridge returns a connection on this host that stands for one of an agent.
 func bridge(ctx context.Context, socket agent.Socket) (*net.TCPConn, error) {
-	near, far, err := connectedPair()
+	near, far, err := relay.Pair(ctx)
 	if err != nil {
 		socket.Close(true)
 		return nil, err
 	}
 	go socket.Relay(ctx, far)
 	return near, nil
-}
-
-func connectedPair() (near, far *net.TCPConn, err error) {
-	listener, err := net.ListenTCP("tcp4", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
-	if err != nil {
-		return nil, nil, err
-	}
-	defer listener.Close() //nolint:errcheck // it has done its work
-	if near, err = net.DialTCP("tcp4", nil, listener.Addr().(*net.TCPAddr)); err != nil {
-		return nil, nil, err
-	}
-	for {
-		if far, err = listener.AcceptTCP(); err != nil {
-			return nil, nil, errors.Join(err, near.Close())
-		}
-		if far.RemoteAddr().String() == near.LocalAddr().String() {
-			return near, far, nil
-		}
-		_ = far.Close() // of another program
-	}
 }

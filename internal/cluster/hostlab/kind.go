@@ -15,6 +15,7 @@ import (
 	"chaosctl/internal/cluster/agent"
 	"chaosctl/internal/cluster/ssh"
 	"chaosctl/internal/input/secret"
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/joined"
 )
 
@@ -77,9 +78,7 @@ func parseTargets(hosts []string) ([]target, error) {
 func Destinations(hosts []string) (destinations []string, err error) {
 	targets, err := parseTargets(hosts)
 	for _, t := range targets {
-		if !slices.Contains(destinations, t.destination) {
-			destinations = append(destinations, t.destination)
-		}
+		destinations = each.AppendNew(destinations, t.destination)
 	}
 	return destinations, err
 }

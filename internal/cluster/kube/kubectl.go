@@ -17,6 +17,7 @@ import (
 	"chaosctl/internal/sys/joined"
 	"chaosctl/internal/sys/procs"
 	"chaosctl/internal/sys/userenv"
+	"chaosctl/internal/sys/wait"
 )
 
 const commandTimeout = 30 * time.Second
@@ -35,7 +36,7 @@ func (c Client) command(ctx context.Context, args ...string) *exec.Cmd {
 
 // run also returns the output of a command that fails. The remark is its last line on stderr.
 func (c Client) run(ctx context.Context, input []byte, args ...string) (output, remark string, err error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, commandTimeout, fmt.Errorf("no response within %v", commandTimeout))
+	ctx, cancel := wait.ResponseTimeout(ctx, commandTimeout)
 	defer cancel()
 	var stdout, stderr bytes.Buffer
 	cmd := c.command(ctx, args...)

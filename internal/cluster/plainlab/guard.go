@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/portguard"
 	"chaosctl/internal/sys/procs"
 	"chaosctl/internal/sys/wait"
@@ -235,9 +236,7 @@ func (g *guard) adoptPort(node int) bool {
 		if owner != node || !accepts(l, to) {
 			continue
 		}
-		if !slices.Contains(g.destinations, to) {
-			g.destinations = append(g.destinations, to)
-		}
+		g.destinations = each.AppendNew(g.destinations, to)
 		return true
 	}
 	return false

@@ -163,34 +163,12 @@ func pass(conn *net.TCPConn, to int, handlers []*handler, dial dialFunc) {
 		(*handlers[0])(conn, to, dial)
 	default:
 		(*handlers[0])(conn, to, func(ctx context.Context) (*net.TCPConn, error) {
-			near, far, err := connectedPair(ctx)
+			near, far, err := relay.Pair(ctx)
 			if err == nil {
 				go pass(far, to, handlers[1:], dial)
 			}
 			return near, err
 		})
-	}
-}
-
-func connectedPair(ctx context.Context) (near, far *net.TCPConn, err error) {
-	listener, err := net.ListenTCP("tcp4", net.TCPAddrFromAddrPort(netip.AddrPortFrom(localhost(), 0)))
-	if err != nil {
-		return nil, nil, err
-	}
-	defer listener.Close() //nolint:errcheck // the connections outlast it
-	near, err = new(net.Dialer).DialTCP(ctx, "tcp4", netip.AddrPort{}, listener.Addr().(*net.TCPAddr).AddrPort())
-	if err != nil {
-		return nil, nil, err
-	}
-	for {
-		far, err = listener.AcceptTCP()
-		if err != nil {
-			return nil, nil, errors.Join(err, near.Close())
-		}
-		if far.RemoteAddr().String() == near.LocalAddr().String() {
-			return near, far, nil
-		}
-		relay.Reset(far) // of another program
 	}
 }
 

@@ -50,14 +50,14 @@ func TestConnectionPassesEachInterception(t *testing.T) {
 		})
 	}
 	dialServer := func(ctx context.Context) (*net.TCPConn, error) {
-		near, far, err := connectedPair(ctx)
+		near, far, err := relay.Pair(ctx)
 		if err == nil {
 			far.Write([]byte("server"))
 			far.Close()
 		}
 		return near, err
 	}
-	client, accepted, err := connectedPair(t.Context())
+	client, accepted, err := relay.Pair(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

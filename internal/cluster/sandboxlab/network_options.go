@@ -5,15 +5,13 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/sandbox"
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/silence"
 )
 
 // OnPorts implements lab.PortFilter.
 func (n network) OnPorts(ports []lab.PortRange) (lab.Network, error) {
-	ranges := make([]sandbox.PortRange, len(ports))
-	for i, r := range ports {
-		ranges[i] = sandbox.PortRange(r)
-	}
+	ranges := each.Map(ports, func(r lab.PortRange) sandbox.PortRange { return sandbox.PortRange(r) })
 	n.traffic = n.Traffic(ranges...).Stacking()
 	return n, nil
 }

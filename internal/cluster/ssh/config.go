@@ -16,6 +16,7 @@ import (
 
 	"chaosctl/internal/input/textfile"
 	"chaosctl/internal/input/userpath"
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/userenv"
 )
 
@@ -54,9 +55,7 @@ func (c *config) set(keyword string, values ...string) {
 		return
 	}
 	for _, value := range values {
-		if !slices.Contains(c.values[keyword], value) {
-			c.values[keyword] = append(c.values[keyword], value)
-		}
+		c.values[keyword] = each.AppendNew(c.values[keyword], value)
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"chaosctl/internal/sys/userenv"
+	"chaosctl/internal/sys/wait"
 )
 
 // The environment variables with secrets.
@@ -168,7 +169,7 @@ func (c *config) connect(ctx context.Context, dial dialFunc) (*ssh.Client, error
 	login := c.newLogin()
 	defer login.close()
 	methods := login.methods() // before the host's time begins: decrypting a key may take seconds
-	ctx, cancel := withTimeout(ctx, timeout)
+	ctx, cancel := wait.ResponseTimeout(ctx, timeout)
 	defer cancel()
 	address := c.address()
 	keys, err := c.knownKeys()

@@ -16,6 +16,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/sys/userenv"
+	"chaosctl/internal/sys/wait"
 )
 
 const (
@@ -34,10 +35,6 @@ type openSSH struct {
 	files   memoryFiles
 	hops    []*hop   // the jump hosts in their order, then the destination
 	addEnv  []string // for the processes that log in
-}
-
-func withTimeout(ctx context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
-	return context.WithTimeoutCause(ctx, timeout, fmt.Errorf("no response within %v", timeout))
 }
 
 func (o *openSSH) start(ctx context.Context, destination string, command Command) (s *Session, err error) {
@@ -66,7 +63,7 @@ func (o *openSSH) start(ctx context.Context, destination string, command Command
 		group.kill()
 		_, _ = in.Close(), out.Close()
 	}
-	ctx, cancel := withTimeout(ctx, last.connectTimeout+loginTimeout)
+	ctx, cancel := wait.ResponseTimeout(ctx, last.connectTimeout+loginTimeout)
 	defer cancel()
 	keep, stdout := context.AfterFunc(ctx, disconnect), bufio.NewReader(out)
 	if _, readErr := stdout.Peek(1); readErr != nil && group.wait() != nil && cmd.ProcessState.ExitCode() == failedStatus {
@@ -105,7 +102,7 @@ func startPiped(cmd *exec.Cmd) (group *processGroup, in io.WriteCloser, out *os.
 
 // query runs ssh with arguments that open no connection.
 func (o *openSSH) query(ctx context.Context, args ...string) (stdout, stderr []string, err error) {
-	ctx, cancel := withTimeout(ctx, loginTimeout)
+	ctx, cancel := wait.ResponseTimeout(ctx, loginTimeout)
 	defer cancel()
 	cmd, out, log := exec.Command(o.program, args...), cluster.NewTail(outputLines), cluster.NewTail(outputLines)
 	cmd.Env, cmd.Stdout, cmd.Stderr = o.env.WithoutSecrets(), out, log

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"chaosctl/internal/sys/userenv"
+	"chaosctl/internal/sys/wait"
 )
 
 // Session is a command that runs on a host, over a connection of its own.
@@ -58,7 +59,7 @@ func (o Options) startBuiltin(ctx context.Context, destination string, command C
 		return nil, err
 	}
 	s := &Session{User: client.User(), Close: func() { _ = client.Close() }}
-	ctx, cancel := withTimeout(ctx, loginTimeout)
+	ctx, cancel := wait.ResponseTimeout(ctx, loginTimeout)
 	defer cancel()
 	keep := context.AfterFunc(ctx, s.Close)
 	session, err := client.NewSession()

@@ -8,6 +8,8 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"chaosctl/internal/sys/each"
 )
 
 // Fault is a fault as written. Its methods never change it.
@@ -72,10 +74,7 @@ func (f Fault) Only(names ...string) Fault {
 
 // String returns the fault in the syntax that Parse reads.
 func (f Fault) String() string {
-	pairs := make([]string, len(f.Params))
-	for i, p := range f.Params {
-		pairs[i] = p.Name + "=" + cmp.Or(p.literal, Quote(p.Value))
-	}
+	pairs := each.Map(f.Params, func(p Param) string { return p.Name + "=" + cmp.Or(p.literal, Quote(p.Value)) })
 	return Join(f.Kind, pairs...)
 }
 

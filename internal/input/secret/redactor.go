@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"chaosctl/internal/sys/each"
 )
 
 // Marker replaces a secret.
@@ -73,11 +75,7 @@ func (r *Redactor) Error(err error) error {
 		return err
 	}
 	if joined, ok := err.(interface{ Unwrap() []error }); ok { // each is reported alone
-		var all []error
-		for _, one := range joined.Unwrap() {
-			all = append(all, r.Error(one))
-		}
-		return errors.Join(all...)
+		return errors.Join(each.Map(joined.Unwrap(), r.Error)...)
 	}
 	return &redactedError{r.Text(err.Error()), err}
 }

@@ -78,7 +78,7 @@ func (i injector) Inject(ctx context.Context, t fault.Target) (fault.Injection, 
 			wasAlive := !wait.IsClosed(n.Process.Exited())
 			err := i.runOnce(ctx, target)
 			if err != nil && wasAlive && !wait.IsClosed(r.hasResult) { // after a first failure, the action itself may be wrong
-				await(n.Process.Exited(), exitTimeout)
+				wait.Within(n.Process.Exited(), exitTimeout)
 				r.isInterrupted.Store(wait.IsClosed(n.Process.Exited()))
 			}
 			if err == nil || ctx.Err() == nil {
@@ -125,19 +125,12 @@ func (r *runs) record(err error) {
 
 // stop never fails, because an action leaves nothing to undo.
 func (r *runs) stop(_ context.Context, w *history.FaultWindow) error {
-	await(r.hasResult, resultTimeout)
+	wait.Within(r.hasResult, resultTimeout)
 	r.cancel()
-	await(r.done, cancelTimeout)
+	wait.Within(r.done, cancelTimeout)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	w.Facts["succeeded"], w.Facts["failed"] = r.succeeded, r.failed
 	w.Effective, w.Reason = r.succeeded > 0 || r.isInterrupted.Load(), r.lastErr.Error()
 	return nil
-}
-
-func await(event <-chan struct{}, limit time.Duration) {
-	select {
-	case <-event:
-	case <-time.After(limit):
-	}
 }

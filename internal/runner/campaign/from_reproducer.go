@@ -17,6 +17,7 @@ import (
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/catalog"
 	"chaosctl/internal/runner/reproducer"
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/joined"
 	"chaosctl/reports"
 )
@@ -34,7 +35,7 @@ func OpenReproducer(ctx context.Context, base runner.Registry, path string, user
 		return nil, &InputError{files.err}
 	}
 	planWith := func(before []string) (*Plan, error) {
-		q.Faults = distinct(append([]string{file.Schedule}, before...))
+		q.Faults = each.Unique(append([]string{file.Schedule}, before...))
 		return newPlan(ctx, base, q, catalog.Discover)
 	}
 	p, err := planWith(file.Before)
@@ -80,15 +81,6 @@ func homeOf(file reproducer.File, out string, user Request) string {
 		return dir
 	}
 	return out
-}
-
-func distinct(texts []string) (first []string) {
-	for _, text := range texts {
-		if !slices.Contains(first, text) {
-			first = append(first, text)
-		}
-	}
-	return first
 }
 
 // requestOf returns a request with the settings of a reproducer.

@@ -9,6 +9,7 @@ import (
 	"chaosctl/faults/fault"
 	"chaosctl/internal/input/faultexpr"
 	"chaosctl/internal/runner/reproducer"
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/tools/minimize"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
@@ -189,7 +190,7 @@ func (n *narrower) closestOutcomes() (outcomes []string) {
 	for _, position := range n.symptom.Suspects {
 		outcomes = append(outcomes, reproducer.OutcomesLike(n.record.FaultWindows[position])...)
 	}
-	return distinct(outcomes)
+	return each.Unique(outcomes)
 }
 
 // longestFault returns how long a caller may have waited.

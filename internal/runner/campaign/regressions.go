@@ -13,6 +13,7 @@ import (
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/repeat"
 	"chaosctl/internal/runner/reproducer"
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
@@ -126,7 +127,7 @@ func taskOf(file reproducer.File, c reproducer.Case, p *runner.Plan) (repeat.Tas
 		task.CutOn = []string{history.DriveDisk}
 	}
 	named := p.Campaign
-	named.Faults = distinct(append([]string{task.Schedule}, task.Before...))
+	named.Faults = each.Unique(append([]string{task.Schedule}, task.Before...))
 	// These belong to the campaign's own faults and workload.
 	named.StopWhen = ""
 	named.SeedLoss = false

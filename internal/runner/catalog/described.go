@@ -14,6 +14,7 @@ import (
 	"chaosctl/internal/input/textfile"
 	"chaosctl/internal/input/userpath"
 	"chaosctl/internal/runner"
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/joined"
 )
 
@@ -25,9 +26,7 @@ func ReadFaultFiles(paths []string) (files []runner.FaultFile, err error) {
 			return nil, &runner.FieldError{Field: "fault-file", Problem: err.Error()}
 		}
 		file := runner.FaultFile{Name: filepath.Base(path), Text: text, Folder: folder}
-		if !slices.Contains(files, file) {
-			files = append(files, file)
-		}
+		files = each.AppendNew(files, file)
 	}
 	return files, nil
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )
@@ -19,12 +20,7 @@ type heldOperations struct {
 func (p *Part) HoldBack() (release func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	remaining := 0
-	for _, op := range p.operations[p.from:p.to] {
-		if op.Invoked == history.Never {
-			remaining++
-		}
-	}
+	remaining := each.Count(p.operations[p.from:p.to], func(op history.Operation) bool { return op.Invoked == history.Never })
 	released := make(chan struct{})
 	p.held = heldOperations{from: p.to - remaining/2, released: released}
 	return sync.OnceFunc(func() { close(released) })

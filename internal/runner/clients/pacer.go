@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 )
 
@@ -21,12 +22,7 @@ type Pacer struct {
 func (p *Part) Pace() *Pacer {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	first := p.from
-	for _, op := range p.operations[p.from:p.to] {
-		if op.Invoked != history.Never {
-			first++
-		}
-	}
+	first := p.from + each.Count(p.operations[p.from:p.to], func(op history.Operation) bool { return op.Invoked != history.Never })
 	p.paced = heldOperations{from: first, released: make(chan struct{})}
 	return &Pacer{part: p, first: first}
 }

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 )
@@ -38,10 +39,7 @@ func (l *Load) StartProbes(ctx context.Context, isRunning func(node int) bool) *
 // Wake lets each client send a probe now, if its rate allows that.
 func (p *Probes) Wake() {
 	for _, wake := range p.wake {
-		select {
-		case wake <- struct{}{}:
-		default:
-		}
+		wait.Notify(wake)
 	}
 }
 

@@ -99,10 +99,7 @@ func (p *Part) LeadIn(ctx context.Context) {
 // Burst lets the clients of RunUntil or StartBursts work without a pause for a moment. It waits briefly until they have sent some changes.
 func (p *Part) Burst(ctx context.Context, changes int) {
 	sent := p.Sent()
-	select {
-	case p.burst <- struct{}{}:
-	default:
-	}
+	wait.Notify(p.burst)
 	limited, cancel := context.WithTimeout(ctx, maxRequestWait)
 	defer cancel()
 	_ = p.AwaitSent(limited, sent+changes) // all clients may be waiting for responses
@@ -121,9 +118,7 @@ func (p *Part) readNewest(ctx context.Context, stop <-chan struct{}, node int, r
 	var lastRead time.Duration // when that write was acknowledged
 	open := make(chan struct{}, maxOpenReads)
 	for pause := readerInterval; p.config.Workload.Recheck != nil; {
-		select {
-		case <-time.After(pause):
-		case <-stop:
+		if wait.Within(stop, pause) {
 			return
 		}
 		pause = readerInterval * time.Duration(1+2*len(open))

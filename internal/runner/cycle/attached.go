@@ -11,6 +11,7 @@ import (
 	"chaosctl/faults/fault"
 	"chaosctl/internal/cluster/attach"
 	"chaosctl/internal/sys/claim"
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
 )
@@ -44,9 +45,7 @@ func newAttachment(s scope, cleanup *cleanupStack) *attachment {
 // namespace moves a namespace under the prefix of the campaign.
 func (a *attachment) namespace(name string) string {
 	name = a.prefix + strings.TrimPrefix(name, "chaos-") + "-" + a.suffix
-	if !slices.Contains(a.spaces, name) {
-		a.spaces = append(a.spaces, name)
-	}
+	a.spaces = each.AppendNew(a.spaces, name)
 	return name
 }
 

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"sync"
+
+	"chaosctl/internal/sys/each"
 )
 
 // lastingFaults holds the faults that stay until the nodes have settled. It is safe for concurrent use.
@@ -30,9 +32,6 @@ func (l *lastingFaults) heal(ctx context.Context) error {
 	heals := l.heals
 	l.heals = nil
 	l.mu.Unlock()
-	var errs []error
-	for _, heal := range heals {
-		errs = append(errs, heal(ctx))
-	}
+	errs := each.Map(heals, func(heal func(context.Context) error) error { return heal(ctx) })
 	return errors.Join(errs...)
 }

@@ -12,6 +12,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/runner/injection"
 	"chaosctl/internal/sys/container"
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/metrics/history"
 )
@@ -134,11 +135,7 @@ func (s *nodeSet) label(node int) string {
 }
 
 func (s *nodeSet) configs() []cluster.NodeConfig {
-	var configs []cluster.NodeConfig
-	for _, n := range s.all() {
-		configs = append(configs, n.Config())
-	}
-	return configs
+	return each.Map(s.all(), lab.Node.Config)
 }
 
 // readable returns the nodes that the cluster still has, and that clients can read.

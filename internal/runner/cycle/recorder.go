@@ -18,6 +18,7 @@ import (
 	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/runner/cycle/behaviour"
 	"chaosctl/internal/runner/cycle/values"
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/exchange"
 	"chaosctl/metrics"
 	"chaosctl/metrics/check"
@@ -258,9 +259,7 @@ func (r *recorder) harnessFailed(err error) {
 
 // hostFailed records a problem of the host, once.
 func (r *recorder) hostFailed(format string, args ...any) {
-	if text := fmt.Sprintf(format, args...); !slices.Contains(r.history.HostErrors, text) {
-		r.history.HostErrors = append(r.history.HostErrors, text)
-	}
+	r.history.HostErrors = each.AppendNew(r.history.HostErrors, fmt.Sprintf(format, args...))
 }
 
 // hostLost replaces all other problems of the cycle, because the loss of a host explains them.

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/sqlstate"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
@@ -238,9 +239,7 @@ func (l *learner) awaitWork(ctx context.Context, before *sqlstate.Sample) (chang
 		return nil, err
 	}
 	for table := range w.moments {
-		if !slices.Contains(l.late, table) {
-			l.late = append(l.late, table)
-		}
+		l.late = each.AppendNew(l.late, table)
 	}
 	whole := changesBetween(before, w.last)
 	prompt := changesBetween(before, w.first)

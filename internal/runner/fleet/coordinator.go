@@ -249,13 +249,6 @@ func (c *Coordinator) Late() (late []event.Event) {
 // Changed implements runner.Pool.
 func (c *Coordinator) Changed() <-chan struct{} { return c.changed }
 
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}
-
 // notice never blocks, because heartbeats must not wait for a terminal.
 func (c *Coordinator) notice(format string, args ...any) {
 	select {

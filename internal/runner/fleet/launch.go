@@ -32,7 +32,7 @@ type launch struct {
 func (l *launch) add(e event.Event) {
 	e.Shard, e.Label = l.shard.Index, l.shard.Label
 	l.events = append(l.events, e)
-	signal(l.changed)
+	wait.Notify(l.changed)
 }
 
 // Launch implements runner.Launcher. Closing stop ends all shards of the campaign.
@@ -87,7 +87,7 @@ func (c *Coordinator) resubmit(first uint64) {
 		if l.position > 0 && l.position < first {
 			c.notice("the engine has lost the shard with cycle %d of %s: it is queued again", min(l.next, l.shard.Last), l.shard.Label)
 			l.position, l.host = 0, ""
-			signal(l.isLost)
+			wait.Notify(l.isLost)
 		}
 	}
 }
@@ -137,7 +137,7 @@ func (c *Coordinator) end(job int) {
 		l.add(event.Event{Type: event.ShardStopped, Time: time.Now(), StopReason: &event.StopReason{Code: event.Interrupted, Message: "the campaign was interrupted"}})
 	}
 	l.hasEnded = true
-	signal(l.changed)
+	wait.Notify(l.changed)
 	delete(c.launches, job)
 }
 

@@ -12,7 +12,6 @@ import (
 	"path/filepath"
 	"strconv"
 	"sync"
-	"time"
 
 	"chaosctl/cluster"
 	"chaosctl/internal/sys/child"
@@ -163,10 +162,8 @@ func (l *localProcesses) supervise(g *group, name string, run func(context.Conte
 		if !again {
 			return
 		}
-		select {
-		case <-g.stop:
+		if wait.Within(g.stop, retryDelay) {
 			return
-		case <-time.After(retryDelay):
 		}
 		if err.Error() != reported {
 			reported = err.Error()

@@ -40,7 +40,7 @@ func (c *Coordinator) follow(p presence) {
 	case before.State == ready && !before.isLocal && c.state.State == running:
 		c.notice("the worker %s has left", before.name)
 	}
-	signal(c.changed)
+	wait.Notify(c.changed)
 }
 
 // refusalGrace is how long a campaign that all workers refuse waits for another one.

@@ -95,7 +95,7 @@ func (c *Coordinator) pass(r report) {
 	case l == nil || r.Session != c.session:
 		if isCycle {
 			c.late = append(c.late, e)
-			signal(c.changed)
+			wait.Notify(c.changed)
 		}
 	case r.Event == nil:
 		l.host = r.Host

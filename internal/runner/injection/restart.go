@@ -13,6 +13,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/cluster/attach"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )
 
@@ -57,10 +58,7 @@ func (w *witness) start(ctx context.Context, number int) error {
 	n.Process.set(n.member.Process())
 	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) && n.member.Running() { // not every lab kills a node that is not ready
 		_ = n.Process.Signal(syscall.SIGKILL) // it may have ended
-		select {
-		case <-n.Process.Exited():
-		case <-time.After(signalTimeout):
-		}
+		wait.Within(n.Process.Exited(), signalTimeout)
 	}
 	after := signals{stoppedAt: history.Never, killedAt: history.Never}
 	switch later := n.member.Exits()[len(exits):]; {

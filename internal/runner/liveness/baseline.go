@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
@@ -140,19 +141,19 @@ func (b *baseline) debtors(step load.Step, owing []int) []int {
 	config := b.config
 	servers := b.servers[step.Operation]
 	if step.Operation == readyOperation {
-		return intersect(servers, owing)
+		return each.Intersect(servers, owing)
 	}
 	if step.IsProven && !step.IsRead && len(config.Writers) > 0 {
 		servers = config.Writers
 	}
-	candidates := intersect(config.Serving, owing)
+	candidates := each.Intersect(config.Serving, owing)
 	if len(servers) == 0 && !step.IsProven && !b.wasAcknowledged(step) {
 		return nil
 	}
 	if len(config.Serving) == 1 || len(candidates) == 0 {
 		return candidates
 	}
-	remaining := intersect(servers, owing)
+	remaining := each.Intersect(servers, owing)
 	isLeadersJob := len(servers) == 1
 	if step.IsShared || isLeadersJob || len(remaining) == 0 || config.Clients.IsRouted() {
 		return []int{cluster.AnyNode}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 )
@@ -131,7 +132,7 @@ func (c *check) probeReplicas(ctx context.Context) {
 }
 
 // servers returns the nodes that owe service and answer clients.
-func (c *check) servers() []int { return intersect(c.config.Serving, c.period.owing) }
+func (c *check) servers() []int { return each.Intersect(c.config.Serving, c.period.owing) }
 
 func (c *check) wantsSample() bool {
 	isAwaited := c.view.Occasion == load.AfterLoad
@@ -188,8 +189,4 @@ func (c *check) retry(ctx context.Context, list load.Checklist, failed []history
 
 func isReplica(c *Config, node int) bool {
 	return len(c.Writers) > 0 && !slices.Contains(c.Writers, node)
-}
-
-func intersect(nodes, others []int) []int {
-	return slices.DeleteFunc(slices.Clone(nodes), func(node int) bool { return !slices.Contains(others, node) })
 }

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 )
@@ -93,7 +94,7 @@ func (e *evidence) hasServed(operation string) bool {
 func (e *evidence) hasServedAt(nodes []int) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return len(intersect(e.servers, nodes)) > 0
+	return len(each.Intersect(e.servers, nodes)) > 0
 }
 
 func (e *evidence) hasOpenWait() bool {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 )
@@ -60,7 +61,7 @@ func (c *check) refusers(step load.Step, since time.Duration) (tasks []task) {
 	}
 	before := c.baseline.acknowledgers[name]
 	if len(before) > 1 && !c.config.Clients.IsRouted() {
-		for _, node := range intersect(declining, before) {
+		for _, node := range each.Intersect(declining, before) {
 			if !c.hasAcknowledged(name, since, node) {
 				tasks = append(tasks, task{step, node})
 			}

@@ -122,8 +122,7 @@ func milliseconds(d time.Duration) *float64 {
 	if d == history.Never {
 		return nil
 	}
-	ms := float64(d) / float64(time.Millisecond)
-	return &ms
+	return new(float64(d) / float64(time.Millisecond))
 }
 
 func convert[From, To any](all []From, one func(From) To) []To {

@@ -9,6 +9,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/sys/callhook"
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/executable"
 	"chaosctl/internal/sys/symbols"
 	"chaosctl/internal/sys/tracer"
@@ -85,9 +86,7 @@ func (c *Coverage) follow(ctx context.Context, node int, watch callhook.Watch, f
 func (c *Coverage) addGap(reason string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if gap := "no profile of functions: " + reason; !slices.Contains(c.gaps, gap) {
-		c.gaps = append(c.gaps, gap)
-	}
+	c.gaps = each.AppendNew(c.gaps, "no profile of functions: "+reason)
 }
 
 // Stop removes the breakpoints. It returns the entries in the order of time, and the reasons why some may be missing.

@@ -9,6 +9,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/metrics/profile"
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/protocol"
 	"chaosctl/internal/sys/proxy"
 	"chaosctl/metrics/history"
@@ -98,9 +99,7 @@ func linksOf(requests []profile.Request) (links []profile.Link) {
 		if r.Protocol == profile.HTTP {
 			link.Protocol = profile.HTTP
 		}
-		if !slices.Contains(links, link) {
-			links = append(links, link)
-		}
+		links = each.AppendNew(links, link)
 	}
 	return links
 }

@@ -12,6 +12,7 @@ import (
 	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/sys/callhook"
 	"chaosctl/internal/sys/diskcalls"
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/tracer"
 	"chaosctl/internal/sys/wait"
@@ -165,9 +166,7 @@ func (w *stepWatch) addRun(run runSteps) {
 func (w *stepWatch) addGap(reason string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if gap := "no profile of files: " + reason; !slices.Contains(w.gaps, gap) {
-		w.gaps = append(w.gaps, gap)
-	}
+	w.gaps = each.AppendNew(w.gaps, "no profile of files: "+reason)
 }
 
 // stop ends the watches. Of the steps during a failover, it keeps those that the load alone did not cause.

@@ -9,6 +9,7 @@ import (
 	"chaosctl/faults/fault"
 	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/runner/schedule"
+	"chaosctl/internal/sys/each"
 )
 
 const (
@@ -80,9 +81,7 @@ func occurrences(r profile.Request, survey *profile.Survey) (all []sweepTry) {
 // cheapOutcomes returns the outcomes that the sweep gives a request, in their order. The first error of the server comes second,
 // because it reaches other code than any lost connection.
 func (p requestPlace) cheapOutcomes(s *service) (all []cheapOutcome) {
-	for _, t := range p.tactics(s, p.quickTypes()...) {
-		all = append(all, cheapOutcome{tactic: t})
-	}
+	all = each.Map(p.tactics(s, p.quickTypes()...), func(t *tactic) cheapOutcome { return cheapOutcome{tactic: t} })
 	for _, t := range s.tacticsFor(fault.OnFallibleRequest) {
 		for i, name := range strings.Fields(p.Errors) {
 			place := len(all)

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/nodepath"
 )
 
@@ -68,9 +69,7 @@ func (s Spec) findUser(root string) (user identity, home string, err error) {
 		if !ok {
 			return user, "", fmt.Errorf("the image has no group %q: give one from its /etc/group, or a number", name)
 		}
-		if !slices.Contains(user.Groups, gid) {
-			user.Groups = append(user.Groups, gid)
-		}
+		user.Groups = each.AppendNew(user.Groups, gid)
 	}
 	user.UID, user.GID = uid, user.Groups[0]
 	return user, cmp.Or(account[homeField], "/"), nil

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/procs"
 	"chaosctl/internal/sys/wait"
 )
@@ -27,9 +28,9 @@ func (s Service) lookInContainer() (seen sighting, _ error) {
 	if r := s.Record; r != nil && r.Main.Lives() && s.isInContainer(r.Main.PID) {
 		trees = treesOf([]int{r.Main.PID})
 	} else {
-		trees = treesOf(keep(procs.All(), s.isInContainer))
+		trees = treesOf(each.Filter(procs.All(), s.isInContainer))
 	}
-	trees = keep(trees, func(t tree) bool { return hasOwnNamespace(t[0].PID, "mnt") }) // the runtime passes through the control group
+	trees = each.Filter(trees, func(t tree) bool { return hasOwnNamespace(t[0].PID, "mnt") }) // the runtime passes through the control group
 	if len(trees) == 0 {
 		return seen, fmt.Errorf("the container %.12s has no process on this machine", s.Container)
 	}

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/procs"
 )
 
@@ -82,7 +83,7 @@ func (s Service) look(ctx context.Context, start Starter) (seen sighting, _ erro
 		if r.Main.Lives() {
 			named = treesOf(append([]int{r.Main.PID}, pids...))
 		}
-		own = keep(named, s.recognizes)
+		own = each.Filter(named, s.recognizes)
 		seen.hasDoubts = slices.ContainsFunc(named, func(t tree) bool { return r.isNew(t[0]) })
 	case err == nil:
 		own, err = s.withoutPort(named)
@@ -114,15 +115,11 @@ func treesOf(pids []int) (trees []tree) {
 	return trees
 }
 
-func keep[T any](all []T, matches func(T) bool) []T {
-	return slices.DeleteFunc(slices.Clone(all), func(one T) bool { return !matches(one) })
-}
-
 // listeners returns the sockets of this host on the node's ports. If one is bound to its address, other addresses belong to other nodes.
 func (s Service) listeners() []procs.Listener {
-	all := keep(procs.Listeners(), s.hasPort)
+	all := each.Filter(procs.Listeners(), s.hasPort)
 	address, _ := netip.ParseAddrPort(s.Address) // a host name matches none
-	if exact := keep(all, func(l procs.Listener) bool { return l.Address == address }); len(exact) > 0 || s.Record != nil && s.Record.IsBound {
+	if exact := each.Filter(all, func(l procs.Listener) bool { return l.Address == address }); len(exact) > 0 || s.Record != nil && s.Record.IsBound {
 		return exact
 	}
 	return all
@@ -138,20 +135,20 @@ func (s Service) serving(trees []tree) ([]tree, place) {
 		return nil, nowhere
 	}
 	sockets := s.listeners()
-	own := keep(trees, func(t tree) bool {
+	own := each.Filter(trees, func(t tree) bool {
 		return slices.ContainsFunc(procs.ListenersOf(procs.PIDsOf(t)), func(l procs.Listener) bool { return slices.Contains(sockets, l) })
 	})
 	if len(own) > 0 {
 		return own, onHost
 	}
 	if r := s.Record; r != nil {
-		trees = keep(trees, func(t tree) bool { return r.Listens == inContainer && (slices.Contains(t, r.Main) || r.isNew(t[0])) })
+		trees = each.Filter(trees, func(t tree) bool { return r.Listens == inContainer && (slices.Contains(t, r.Main) || r.isNew(t[0])) })
 	}
 	for _, counts := range []func(procs.Listener) bool{s.hasPort, func(l procs.Listener) bool { return !l.UDP }} {
 		listens := func(id procs.ID) bool {
 			return hasOwnNamespace(id.PID, "net") && slices.ContainsFunc(procs.ListenersIn(id.PID), counts)
 		}
-		if own = keep(trees, func(t tree) bool { return slices.ContainsFunc(t, listens) }); len(own) > 0 {
+		if own = each.Filter(trees, func(t tree) bool { return slices.ContainsFunc(t, listens) }); len(own) > 0 {
 			return own, inContainer
 		}
 	}
@@ -164,7 +161,7 @@ func relatives(serving, all []tree) []tree {
 	main := own[0].PID
 	session, _ := unix.Getsid(main) // it may have ended
 	_, hasLeader := procs.Identify(session)
-	return keep(all, func(t tree) bool {
+	return each.Filter(all, func(t tree) bool {
 		pid := t[0].PID
 		switch other, _ := unix.Getsid(pid); {
 		case slices.Contains(own, t[0]):
@@ -194,7 +191,7 @@ func (s Service) recognizes(t tree) bool {
 
 // withoutPort checks trees of which none serves the node's ports.
 func (s Service) withoutPort(named []tree) ([]tree, error) {
-	sockets := keep(s.listeners(), func(l procs.Listener) bool { return !l.UDP })
+	sockets := each.Filter(s.listeners(), func(l procs.Listener) bool { return !l.UDP })
 	for _, t := range named {
 		_, hidden := os.ReadDir(procPath(t[0].PID, "fd"))
 		switch first := named[0][0].PID; {
@@ -217,5 +214,5 @@ func (s Service) Successors(ctx context.Context, start Starter) []procs.ID {
 		return seen.ids
 	}
 	pids, _ := s.named(ctx, start) // then only the record helps
-	return keep(slices.Concat(treesOf(append(pids, s.Record.lookalikes()...))...), s.Record.isNew)
+	return each.Filter(slices.Concat(treesOf(append(pids, s.Record.lookalikes()...))...), s.Record.isNew)
 }

@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/procs"
 )
 
@@ -113,7 +114,7 @@ func (r *Record) resembles(pid int) bool {
 
 // lookalikes returns the latest known run, and all processes with a command line of the node.
 func (r *Record) lookalikes() []int {
-	return keep(procs.All(), func(pid int) bool { return pid == r.Main.PID && r.Main.Lives() || r.resembles(pid) })
+	return each.Filter(procs.All(), func(pid int) bool { return pid == r.Main.PID && r.Main.Lives() || r.resembles(pid) })
 }
 
 // mark is in the environment of everything that the start command runs itself.

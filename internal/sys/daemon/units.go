@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/procs"
 )
 
@@ -72,7 +73,7 @@ func (r *Record) stoppedDependents(ctx context.Context, start Starter) []string 
 	if r == nil {
 		return nil
 	}
-	return keep(r.Dependents, func(unit string) bool {
+	return each.Filter(r.Dependents, func(unit string) bool {
 		state, _ := systemctl(ctx, start, "is-active", "--", unit) // its start reports the error
 		return state != "active\n" && state != "reloading\n"
 	})

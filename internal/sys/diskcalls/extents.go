@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/simdisk/drive"
 )
@@ -59,7 +60,7 @@ func hasHole(file *os.File, from, to uint64) bool {
 }
 
 // countInTextLogs returns how many of the blocks of the drive belong to text logs.
-func (d *Filter) countInTextLogs(blocks []int64) (count int) {
+func (d *Filter) countInTextLogs(blocks []int64) int {
 	if len(blocks) == 0 {
 		return 0
 	}
@@ -71,12 +72,7 @@ func (d *Filter) countInTextLogs(blocks []int64) (count int) {
 		}
 		return nil
 	})
-	for _, block := range blocks {
-		if inLogs[block] {
-			count++
-		}
-	}
-	return count
+	return each.Count(blocks, func(block int64) bool { return inLogs[block] })
 }
 
 func addBlocks(blocks map[int64]bool, path string) {

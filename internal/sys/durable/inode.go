@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/nodepath"
 )
 
@@ -69,11 +70,7 @@ func (n *inode) child(name string) identity {
 
 func (n *inode) childNames() []string {
 	entries, _ := os.ReadDir(n.link()) // a deleted directory has none
-	names := make([]string, len(entries))
-	for i, entry := range entries {
-		names[i] = entry.Name()
-	}
-	return names
+	return each.Map(entries, os.DirEntry.Name)
 }
 
 func (n *inode) target() string {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"chaosctl/internal/sys/filecall"
+	"chaosctl/internal/sys/wait"
 )
 
 // Limits of a model. Beyond them it counts all changes as written back, as a kernel does when its cache is full.
@@ -276,10 +277,7 @@ func (m *Model) Freeze(patience time.Duration) {
 	armed := m.gate.armed
 	m.mu.Unlock()
 	if armed != nil {
-		select {
-		case <-armed:
-		case <-time.After(patience):
-		}
+		wait.Within(armed, patience)
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -4,6 +4,8 @@ package lifecycle
 import (
 	"context"
 	"os/exec"
+
+	"chaosctl/internal/sys/each"
 )
 
 // Plan is the graph of starts of one cluster.
@@ -46,11 +48,8 @@ type Edge struct {
 }
 
 // EdgesTo returns the edges that wait for one event of some units.
-func EdgesTo(units []int, event Event) (edges []Edge) {
-	for _, unit := range units {
-		edges = append(edges, Edge{Unit: unit, Event: event})
-	}
-	return edges
+func EdgesTo(units []int, event Event) []Edge {
+	return each.Map(units, func(unit int) Edge { return Edge{Unit: unit, Event: event} })
 }
 
 // Event is a step in the first start of a unit. Each one implies those before it.

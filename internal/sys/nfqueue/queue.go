@@ -145,8 +145,7 @@ func (q *Queue) releaseDue() *unix.Timespec {
 	if len(q.held) == 0 {
 		return nil
 	}
-	next := unix.NsecToTimespec(q.held[0].due.Sub(now).Nanoseconds())
-	return &next
+	return new(unix.NsecToTimespec(q.held[0].due.Sub(now).Nanoseconds()))
 }
 
 // release lets the first packets pass; mu is held.

@@ -16,6 +16,7 @@ import (
 	"github.com/moby/sys/mountinfo"
 	"golang.org/x/sys/unix"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/filetree"
 )
 
@@ -127,11 +128,8 @@ func (v *View) Root(path string) string {
 }
 
 // Roots returns the top folders of all trees.
-func (v *View) Roots() (roots []string) {
-	for _, t := range v.trees {
-		roots = append(roots, t.root)
-	}
-	return roots
+func (v *View) Roots() []string {
+	return each.Map(v.trees, func(t *tree) string { return t.root })
 }
 
 // Discards reports whether a change of a path would now go to an upper layer.

@@ -55,7 +55,7 @@ func (c Command) Cmd() *exec.Cmd {
 		cmd.Stdin = strings.NewReader(string(c.Stdin))
 	}
 	if c.User != "" {
-		account, ids, err := findUser(c.User)
+		account, ids, err := FindUser(c.User)
 		if err != nil {
 			return &exec.Cmd{Err: err}
 		}
@@ -96,8 +96,8 @@ func LookPath(name, path string) (string, error) {
 	return "", fmt.Errorf("the program %s is not installed", name)
 }
 
-// findUser looks up a name or a number. A number needs no account.
-func findUser(name string) (*user.User, *syscall.Credential, error) {
+// FindUser looks up a name or a number. A number needs no account.
+func FindUser(name string) (*user.User, *syscall.Credential, error) {
 	account, err := user.Lookup(name)
 	if _, notNumber := strconv.ParseUint(name, 10, 32); err != nil && notNumber == nil {
 		if account, err = user.LookupId(name); err != nil {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/protocol"
 )
 
@@ -32,9 +33,7 @@ type Result struct {
 }
 
 func (r *Result) addLink(l Link) {
-	if !slices.Contains(r.Links, l) {
-		r.Links = append(r.Links, l)
-	}
+	r.Links = each.AppendNew(r.Links, l)
 }
 
 // Hit is a request that got the outcome of a rule.

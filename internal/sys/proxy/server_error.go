@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/protocol"
 )
 
@@ -61,9 +62,7 @@ func (r *ActiveRule) suitsError(m mark) bool {
 // noteUnsuited explains a miss; the lock of the proxy is held.
 func (r *ActiveRule) noteUnsuited(reason string) {
 	r.result.Unsuited++
-	if !slices.Contains(r.result.WhyUnsuited, reason) {
-		r.result.WhyUnsuited = append(r.result.WhyUnsuited, reason)
-	}
+	r.result.WhyUnsuited = each.AppendNew(r.result.WhyUnsuited, reason)
 }
 
 // substitute replaces the request at the head of a chunk. The hit stays open until the server responds, also beyond its rule.

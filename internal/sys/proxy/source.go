@@ -5,6 +5,8 @@ import (
 	"net"
 	"slices"
 	"sync/atomic"
+
+	"chaosctl/internal/sys/wait"
 )
 
 const (
@@ -66,10 +68,7 @@ func (q *requestQueue) push(next chunk) {
 }
 
 func (q *requestQueue) wakeClient() {
-	select {
-	case q.hasRoom <- struct{}{}:
-	default:
-	}
+	wait.Notify(q.hasRoom)
 }
 
 // readAhead lets the queue grow until stop. A stage that waits needs that to see when later data arrives, and when the client gives up.

@@ -1,8 +1,11 @@
 package relay
 
 import (
+	"context"
+	"errors"
 	"io"
 	"net"
+	"net/netip"
 	"sync"
 )
 
@@ -36,4 +39,27 @@ func Reset(conn net.Conn) {
 		_ = tcp.SetLinger(0)
 	}
 	_ = conn.Close()
+}
+
+// Pair returns both ends of a new connection on loopback.
+func Pair(ctx context.Context) (near, far *net.TCPConn, err error) {
+	listener, err := net.ListenTCP("tcp4", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	if err != nil {
+		return nil, nil, err
+	}
+	defer listener.Close() //nolint:errcheck // the connections outlast it
+	near, err = new(net.Dialer).DialTCP(ctx, "tcp4", netip.AddrPort{}, listener.Addr().(*net.TCPAddr).AddrPort())
+	if err != nil {
+		return nil, nil, err
+	}
+	for {
+		far, err = listener.AcceptTCP()
+		if err != nil {
+			return nil, nil, errors.Join(err, near.Close())
+		}
+		if far.RemoteAddr().String() == near.LocalAddr().String() {
+			return near, far, nil
+		}
+		Reset(far) // of another program
+	}
 }

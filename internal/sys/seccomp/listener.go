@@ -11,6 +11,8 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"chaosctl/internal/sys/wait"
 )
 
 // Call is a system call that waits for a decision.
@@ -165,10 +167,7 @@ func (l *Listener) serveOne(decide func(Call) Decision) error {
 		if d.Hold != nil {
 			<-d.Hold
 		}
-		select {
-		case <-d.Release:
-		case <-time.After(d.Delay):
-		}
+		wait.Within(d.Release, d.Delay)
 		for l.isPending(n.id) {
 			wait := d.Admit()
 			if wait == nil {

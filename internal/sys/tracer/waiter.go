@@ -8,6 +8,8 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"chaosctl/internal/sys/wait"
 )
 
 const (
@@ -102,10 +104,8 @@ func (w *waiter) submit(job func()) {
 	w.jobs <- job
 	for len(w.jobs) > 0 { // a signal just before wait4 interrupts nothing
 		_ = unix.Tgkill(unix.Getpid(), w.thread, wakeSignal) // the thread lasts as long as the process
-		select {
-		case <-w.done:
+		if wait.Within(w.done, retryInterval) {
 			return
-		case <-time.After(retryInterval):
 		}
 	}
 	<-w.done

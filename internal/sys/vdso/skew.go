@@ -15,6 +15,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"chaosctl/internal/sys/each"
 )
 
 // Skew is the difference between a process's wall clock and that of the host.
@@ -109,10 +111,7 @@ func Remove(pids []int) error {
 	if err != nil {
 		return err
 	}
-	var writes []write
-	for _, entry := range entries {
-		writes = append(writes, write{entry, original.content[entry : entry+jumpSize]})
-	}
+	writes := each.Map(entries, func(entry int) write { return write{entry, original.content[entry : entry+jumpSize]} })
 	var errs []error
 	for _, pid := range pids {
 		own, err := read(pid)

@@ -1,8 +1,9 @@
-// Package wait waits for a time or a channel, but not beyond the end of a context.
+// Package wait waits for a time or a channel, but not beyond a limit or the end of a context.
 package wait
 
 import (
 	"context"
+	"fmt"
 	"time"
 )
 
@@ -36,4 +37,27 @@ func AfterFunc(ctx context.Context, c <-chan struct{}, do func()) {
 			do()
 		}
 	}()
+}
+
+// Within receives from a channel. It returns false if the limit passes first.
+func Within[T any](c <-chan T, limit time.Duration) bool {
+	select {
+	case <-c:
+		return true
+	case <-time.After(limit):
+		return false
+	}
+}
+
+// Notify sends on a channel unless that would block, as when the last notification is still in its buffer.
+func Notify(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}
+
+// ResponseTimeout is like context.WithTimeout, but the cause names the time without a response.
+func ResponseTimeout(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
+	return context.WithTimeoutCause(ctx, limit, fmt.Errorf("no response within %v", limit))
 }

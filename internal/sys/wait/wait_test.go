@@ -44,3 +44,15 @@ func TestAfterFuncEndsWithTheContext(t *testing.T) {
 		}
 	})
 }
+
+func TestNotifyKeepsOneNotificationForWithin(t *testing.T) {
+	c := make(chan struct{}, 1)
+	wait.Notify(c)
+	wait.Notify(c)
+	if !wait.Within(c, time.Minute) {
+		t.Error("the notification was lost")
+	}
+	if wait.Within(c, time.Millisecond) {
+		t.Error("a full channel took a second notification")
+	}
+}

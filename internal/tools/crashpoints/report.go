@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"chaosctl/internal/runner/crashplan"
+	"chaosctl/internal/sys/each"
 	"chaosctl/runner/event"
 )
 
@@ -163,10 +164,7 @@ func (r *Report) concludeLive() {
 }
 
 func (r Report) liveFaults() string {
-	var faults []string
-	for _, p := range r.LivePoints {
-		faults = append(faults, "a "+faultWords(p.Fault))
-	}
+	faults := each.Map(r.LivePoints, func(p Point) string { return "a " + faultWords(p.Fault) })
 	slices.Sort(faults)
 	return strings.Join(slices.Compact(faults), " or ")
 }

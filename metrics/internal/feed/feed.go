@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"time"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 )
 
@@ -81,10 +82,7 @@ type Result struct {
 func Check(h History) Result {
 	r := &Result{Violations: map[Rule]Violation{}}
 	l := newLog(h, r)
-	replays := make([]*replay, len(h.Subscriptions))
-	for i, s := range h.Subscriptions {
-		replays[i] = replaySubscription(s, l, r)
-	}
+	replays := each.Map(h.Subscriptions, func(s Subscription) *replay { return replaySubscription(s, l, r) })
 	missing := l.checkRealTime(h.Start)
 	entries := l.sorted()
 	for _, one := range replays {

@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
@@ -151,9 +152,6 @@ func (r Result) Verdict(level history.Isolation) (verdict metrics.Verdict, reaso
 
 // Names lists the anomalies of witnesses.
 func Names(witnesses []metrics.Witness) string {
-	names := make([]string, len(witnesses))
-	for i, w := range witnesses {
-		names[i] = w.Anomaly
-	}
+	names := each.Map(witnesses, func(w metrics.Witness) string { return w.Anomaly })
 	return strings.Join(names, ", ")
 }

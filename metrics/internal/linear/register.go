@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"sort"
+
+	"chaosctl/internal/sys/each"
 )
 
 // Values are numbered from 2.
@@ -107,9 +109,7 @@ func (r *register) findLastNeeds() {
 func (r *register) poolsFor(effects []effect, isUsable func(*pool) bool) (found []*pool) {
 	values := []int32{anyValue}
 	want := func(e effect) {
-		if !slices.Contains(values, e.expected) {
-			values = append(values, e.expected)
-		}
+		values = each.AppendNew(values, e.expected)
 	}
 	for _, e := range effects {
 		if want(e); e.kind == Mismatch {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/binary"
 	"slices"
+
+	"chaosctl/internal/sys/each"
 )
 
 // state is the result of an order of the operations so far. States share their slices.
@@ -85,10 +87,7 @@ func (s *search) expand(t int, from *state) {
 	if from.isObsolete {
 		return
 	}
-	effects := make([]effect, len(from.pending))
-	for i, p := range from.pending {
-		effects[i] = s.known[p].effect
-	}
+	effects := each.Map(from.pending, func(p int32) effect { return s.known[p].effect })
 	// Of operations with equal effects, the one that returns first goes first.
 	isNext := func(e effect, earlier []effect) bool {
 		isLegal := e.kind != Mismatch && (from.value == e.expected || from.value == anyValue)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 )
 
@@ -69,7 +70,7 @@ func (m *Model) Last(stage history.Stage) Checkpoint {
 func NeedsSecondSettling(m *Model) bool {
 	began := m.Last(history.AtSettleA).since
 	wasDown := func(c *condition) bool { return c.fault != nil && c.possible.Until > began }
-	return len(without(m.nodes(down, wasDown), m.GoneNodes())) > 0
+	return len(each.Without(m.nodes(down, wasDown), m.GoneNodes())) > 0
 }
 
 // LastSettling returns the second settling of the last round if that needed one, and else the first one.
@@ -104,10 +105,10 @@ func (c Checkpoint) Readings(h *history.History) []history.Observation {
 func (m *Model) Gone(c Checkpoint) []int { return m.possibly(gone, c.At) }
 
 // Down returns the nodes that did not run at a checkpoint.
-func (m *Model) Down(c Checkpoint) []int { return without(m.possibly(down, c.At), c.read) }
+func (m *Model) Down(c Checkpoint) []int { return each.Without(m.possibly(down, c.At), c.read) }
 
 // IsComplete reports whether no node was waiting for its restart at a checkpoint.
-func (m *Model) IsComplete(c Checkpoint) bool { return len(without(m.Down(c), m.Gone(c))) == 0 }
+func (m *Model) IsComplete(c Checkpoint) bool { return len(each.Without(m.Down(c), m.Gone(c))) == 0 }
 
 // canSync reports whether the nodes that ran at a checkpoint had what they need to exchange their data: each other, a quorum,
 // and the primary unless the service replaces it.

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 )
 
@@ -83,7 +84,7 @@ func (m *Model) addWindow(w *history.FaultWindow) {
 	all := history.Roles(nil).Serving(m.Expectations.Nodes)
 	for _, node := range all {
 		if c.peers = w.Unreachable(node); slices.Contains(w.Isolated, node) {
-			c.peers = without(all, []int{node})
+			c.peers = each.Without(all, []int{node})
 		}
 		if len(c.peers) > 0 {
 			m.add(c, cutOff, node)

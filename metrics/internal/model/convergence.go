@@ -69,8 +69,7 @@ func (c Convergence) UpperBound() *float64 {
 	for _, missing := range c.Missing {
 		most = max(most, len(missing))
 	}
-	bound := float64(c.Acked-most) / float64(c.Acked)
-	return &bound
+	return new(float64(c.Acked-most) / float64(c.Acked))
 }
 
 // MissingKeys returns the acknowledged keys that at least one node lacked, each once.

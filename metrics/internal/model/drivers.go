@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 )
 
@@ -25,7 +26,7 @@ func OwedRuns(m *Model, d history.Driver) []history.DriverRun {
 		}
 		return !slices.ContainsFunc(duties, func(duty duty) bool {
 			hasRecovered := duty.From == 0 || r.Began-duty.From >= limit
-			return hasRecovered && duty.has(r.Began) && duty.has(r.Ended) && len(without(used, duty.nodes)) == 0
+			return hasRecovered && duty.has(r.Began) && duty.has(r.Ended) && len(each.Without(used, duty.nodes)) == 0
 		})
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 )
 
@@ -56,7 +57,7 @@ func (m *Model) Excuses() []Excuse {
 			if len(alike) == 0 { // a kill during a start is not among the conditions
 				alike = []int{c.node}
 			}
-			all = append(all, Excuse{Interval: c.possible, What: what, Nodes: without(alike, []int{anyNode}), Reason: c.describe()})
+			all = append(all, Excuse{Interval: c.possible, What: what, Nodes: each.Without(alike, []int{anyNode}), Reason: c.describe()})
 			all[i].AwaitsRestart = c.awaitsRestart && !c.isTrusted
 		}
 		all[i].Count++

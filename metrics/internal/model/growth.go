@@ -1,15 +1,13 @@
 package model
 
-import "chaosctl/internal/metrics/growth"
+import (
+	"chaosctl/internal/metrics/growth"
+	"chaosctl/internal/sys/each"
+)
 
 // Leaks returns the rises of resource usage that have no excuse.
-func Leaks(m *Model) (leaks []growth.Rise) {
-	for _, r := range growth.Rises(m.History) {
-		if r.State == growth.Leak {
-			leaks = append(leaks, r)
-		}
-	}
-	return leaks
+func Leaks(m *Model) []growth.Rise {
+	return each.Filter(growth.Rises(m.History), func(r growth.Rise) bool { return r.State == growth.Leak })
 }
 
 // growthExcuses returns the other rises, such as a pool that has filled or the backlog of a fault.

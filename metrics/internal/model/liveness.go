@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"chaosctl/internal/metrics/owed"
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 )
 
@@ -55,9 +56,9 @@ func owing(m *Model, p period) []int {
 
 // silenced returns the touched nodes of a fault from which no untouched one has heard anything.
 func silenced(m *Model, w *history.FaultWindow) []int {
-	untouched := without(history.Roles(nil).Serving(m.Expectations.Nodes), w.Touched)
+	untouched := each.Without(history.Roles(nil).Serving(m.Expectations.Nodes), w.Touched)
 	return slices.DeleteFunc(slices.Clone(w.Touched), func(node int) bool {
-		isCutOff := slices.Contains(w.Isolated, node) || len(without(untouched, w.Unreachable(node))) == 0
+		isCutOff := slices.Contains(w.Isolated, node) || len(each.Without(untouched, w.Unreachable(node))) == 0
 		return !isCutOff && !slices.Contains(w.Stopped, node)
 	})
 }
@@ -143,7 +144,7 @@ func owedPart(m *Model, w history.LivenessWait, d duty) (Wait, bool) {
 	if w.OfUser {
 		wait.What = "some users stay broken, while others are served: " + wait.What + " to a user"
 	}
-	touched := without(history.Roles(nil).Serving(m.Expectations.Nodes), d.nodes)
+	touched := each.Without(history.Roles(nil).Serving(m.Expectations.Nodes), d.nodes)
 	wait.IsFailover = slices.ContainsFunc(touched, func(node int) bool { return !m.Roles.Of(node).Optional })
 	if wait.IsFailover {
 		wait.What = fmt.Sprintf("no failover from %s: %s", m.Roles.Labels(touched), wait.What)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 )
 
@@ -112,10 +113,7 @@ func LossOfOperations(m *Model, v history.Invariant) Loss {
 		return Loss{}
 	}
 	loss := Loss{Seen: broken.Ended}
-	isMissing := map[string]bool{}
-	for _, key := range broken.Missing.Keys {
-		isMissing[key] = true
-	}
+	isMissing := each.Set(broken.Missing.Keys)
 	namesAll := len(broken.Missing.Keys) == broken.Missing.Count
 	for i := range m.Operations {
 		switch op := &m.Operations[i]; {

@@ -139,10 +139,6 @@ func (m *Model) Killed() []int {
 // copies returns the number of nodes that hold an acknowledged change.
 func (m *Model) copies() int { return max(1, min(m.Expectations.Quorum, len(m.Holding()))) }
 
-func without(nodes, others []int) []int {
-	return slices.DeleteFunc(slices.Clone(nodes), func(node int) bool { return slices.Contains(others, node) })
-}
-
 func orUnbounded(at time.Duration) time.Duration {
 	if at == history.Never {
 		return history.Unbounded

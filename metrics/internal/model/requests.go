@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"chaosctl/internal/metrics/harshness"
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 )
 
@@ -150,10 +151,7 @@ func (t *Traffic) touches(w history.FaultWindow, node int) bool {
 
 // Interrupted returns the requests that some faults have hit, and those that got no response or an error while they acted.
 func (t *Traffic) Interrupted(faults []history.FaultWindow) (all []*history.Request) {
-	effects := make([]Interval, len(faults))
-	for i, w := range faults {
-		effects[i] = t.effectOf(w)
-	}
+	effects := each.Map(faults, t.effectOf)
 	for i := range t.m.Requests {
 		r := &t.m.Requests[i]
 		for j, w := range faults {

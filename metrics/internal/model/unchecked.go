@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 )
 
@@ -40,7 +41,7 @@ func uncheckedOutages(m *Model) (waits []Wait) {
 		if len(owed) == 0 || owed[len(owed)-1].Returned-p.From <= limit {
 			continue
 		}
-		writers, earlier := without(fixedWriters(m, p.Until), p.down), len(waits)
+		writers, earlier := each.Without(fixedWriters(m, p.Until), p.down), len(waits)
 		for _, node := range append(writers, anyNode) {
 			waits = append(waits, totalOutage(m, owed, node, p.From))
 		}

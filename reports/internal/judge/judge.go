@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/check"
 	"chaosctl/metrics/history"
@@ -81,11 +82,7 @@ func (j Judge) Checkers() []check.Checker { return j.checkers }
 func (j Judge) History(h *history.History, stored []metrics.Finding) (metrics.Verdict, []metrics.Finding) {
 	named := *h
 	named.Checkers = slices.Clone(h.Checkers)
-	for _, name := range j.namesFor(h.Expectations.WorkloadFamily()) {
-		if !slices.Contains(named.Checkers, name) {
-			named.Checkers = append(named.Checkers, name)
-		}
-	}
+	named.Checkers = each.AppendNew(named.Checkers, j.namesFor(h.Expectations.WorkloadFamily())...)
 	_, findings := check.EvaluateWith(j.checkers, &named)
 	j.names, j.missing = slices.Clip(j.names), slices.Clip(j.missing) // other goroutines use the same arrays
 	j.families = slices.Clip(j.families)

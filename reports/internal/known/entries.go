@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
 	"chaosctl/reports/internal/screen"
 )
@@ -85,11 +86,7 @@ func role(name string) string {
 }
 
 func list(kinds []string) string {
-	words := make([]string, len(kinds))
-	for i, kind := range kinds {
-		words[i] = word(kind)
-	}
-	return "[" + strings.Join(words, ", ") + "]"
+	return "[" + strings.Join(each.Map(kinds, word), ", ") + "]"
 }
 
 // word quotes a name that only a damaged record can have.

@@ -12,6 +12,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"chaosctl/internal/sys/wait"
 )
 
 // startTimeout bounds the time until a client's first line.
@@ -104,7 +106,7 @@ func (c *Client) running(ctx context.Context) (*process, error) {
 		case <-greeted:
 			return p, nil
 		case <-p.ended:
-			if !isClosed(p.greeted) {
+			if !wait.IsClosed(p.greeted) {
 				return nil, context.Cause(p.alive)
 			}
 		case <-ctx.Done():
@@ -120,7 +122,7 @@ func (c *Client) latest() (p *process, isLive bool, err error) {
 	if c.closed {
 		return nil, false, errClosed
 	}
-	if c.current == nil || isClosed(c.current.ended) {
+	if c.current == nil || wait.IsClosed(c.current.ended) {
 		c.current, c.idle = startProcess(c.command(), c.config.Timeout, c.log, c.recordEnd), map[int][]connection{}
 		go limitStart(c.current)
 	}
@@ -155,7 +157,7 @@ func (c *Client) recordEnd(reason error) {
 	c.log.note(reason)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if _, isBad := errors.AsType[protocolError](reason); isBad || !isClosed(c.current.greeted) {
+	if _, isBad := errors.AsType[protocolError](reason); isBad || !wait.IsClosed(c.current.greeted) {
 		c.problem = cmp.Or(c.problem, reason)
 	}
 }
@@ -169,13 +171,4 @@ func (c *Client) blame(mistake error) error {
 		c.log.note(mistake)
 	}
 	return mistake
-}
-
-func isClosed(channel <-chan struct{}) bool {
-	select {
-	case <-channel:
-		return true
-	default:
-		return false
-	}
 }

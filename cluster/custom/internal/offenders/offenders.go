@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"chaosctl/internal/input/opkey"
+	"chaosctl/internal/sys/each"
 )
 
 // Input has the decoded values that a condition sees.
@@ -32,7 +33,7 @@ func Find(ctx context.Context, whole Input, holds Condition) []string {
 		return nil
 	}
 	found := bisect(ctx, whole, keys, holds)
-	isOffender := setOf(found)
+	isOffender := each.Set(found)
 	others := slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return isOffender[key] })
 	if ctx.Err() != nil || !holds(whole.keeping(others)) {
 		return nil
@@ -98,17 +99,9 @@ func visitTexts(value any, visit func(string)) {
 	}
 }
 
-func setOf(keys []string) map[string]bool {
-	set := make(map[string]bool, len(keys))
-	for _, key := range keys {
-		set[key] = true
-	}
-	return set
-}
-
 // keeping returns the input without all that belongs to other keys.
 func (in Input) keeping(keys []string) Input {
-	f := filter{isKept: setOf(keys)}
+	f := filter{isKept: each.Set(keys)}
 	kept := Input{Lists: map[string][]any{}}
 	for name, list := range in.Lists {
 		kept.Lists[name] = slices.DeleteFunc(slices.Clone(list), func(operation any) bool { return !f.isKept[keyOf(operation)] })

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"chaosctl/internal/sys/each"
 )
 
 // The limits of a Jar, like those of browsers.
@@ -28,11 +30,8 @@ func (j *Jar) Clone() *Jar {
 }
 
 // Values returns the values of all cookies.
-func (j *Jar) Values() (values []string) {
-	for _, c := range j.Clone().cookies {
-		values = append(values, strings.Trim(c.value, `"`))
-	}
-	return values
+func (j *Jar) Values() []string {
+	return each.Map(j.Clone().cookies, func(c cookie) string { return strings.Trim(c.value, `"`) })
 }
 
 // Merge takes the cookies of another jar.

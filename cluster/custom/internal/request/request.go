@@ -21,6 +21,7 @@ import (
 	"chaosctl/internal/input/bounded"
 	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/exchange"
+	"chaosctl/internal/sys/wait"
 )
 
 //go:generate go run ./mkreference ../../../../docs/reference/requests.md
@@ -241,7 +242,7 @@ func (r *Request) send(ctx context.Context, t Transport, c Call) Response {
 	}
 	if timeout := cmp.Or(r.spec.Timeout, c.Timeout, r.rules.Timeout); timeout > 0 {
 		var cancel context.CancelFunc
-		ctx, cancel = WithTimeout(ctx, timeout)
+		ctx, cancel = wait.ResponseTimeout(ctx, timeout)
 		defer cancel()
 	}
 	limit := cmp.Or(r.rules.maxResponse, bounded.MaxAnswer)
@@ -345,9 +346,4 @@ func (r *Request) PlainURL(v expand.Variables) string {
 		return ""
 	}
 	return r.http.origin(v) + strings.TrimSpace(path)
-}
-
-// WithTimeout returns a context whose error names the time without a response.
-func WithTimeout(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
-	return context.WithTimeoutCause(ctx, limit, fmt.Errorf("no response within %v", limit))
 }

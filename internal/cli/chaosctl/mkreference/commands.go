@@ -10,6 +10,7 @@ import (
 	"chaosctl/internal/cli/chaosctl"
 	"chaosctl/internal/cluster/guarantee"
 	"chaosctl/internal/runner"
+	"chaosctl/internal/sys/each"
 )
 
 // mainCommand explains the flags that it shares with other commands.
@@ -78,10 +79,7 @@ func (p *page) guarantees() {
 	p.blockf("## Guarantees")
 	p.blockf("`--guarantees` and the key `guarantees` of a [description](descriptions.md) take the same words, with hyphens or underscores.\n" +
 		"In the flag, a list of words replaces the guarantees of the system. `WORD=true` or `WORD=false` changes only that one.")
-	var rows [][]string
-	for _, word := range guarantee.Words() {
-		rows = append(rows, []string{code(word), guarantee.Meaning(word)})
-	}
+	rows := each.Map(guarantee.Words(), func(word string) []string { return []string{code(word), guarantee.Meaning(word)} })
 	p.table(rows, "word", "meaning")
 	p.blockf("The keys `%s` take the values of a description, as in `consistency=linearizable`.", strings.Join(guarantee.Choices(), "`, `"))
 }

@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"chaosctl/internal/sys/each"
 )
 
 // Flow selects TCP and UDP packets. It needs the ports of at least one side. The address on this host may be unspecified, for all
@@ -185,10 +187,7 @@ func portMatches(option string, ports []uint16) []string {
 	}
 	var matches []string
 	for some := range slices.Chunk(ports, maxPorts) {
-		var texts []string
-		for _, port := range some {
-			texts = append(texts, strconv.Itoa(int(port)))
-		}
+		texts := each.Map(some, func(port uint16) string { return strconv.Itoa(int(port)) })
 		matches = append(matches, " -m multiport "+option+" "+strings.Join(texts, ","))
 	}
 	return matches

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 )
@@ -108,12 +109,8 @@ func (w *workload) request(steps []cluster.Step, route load.Route) load.Request 
 
 // transact treats an answer with the wrong number of lists as no answer, because the mistake is the adapter's.
 func (w *workload) transact(ctx context.Context, n cluster.NodeConfig, t cluster.Transaction) cluster.TransactionResult {
-	result, reads := w.client.Transact(ctx, n, t), 0
-	for _, s := range t.Steps {
-		if s.Append == 0 {
-			reads++
-		}
-	}
+	result := w.client.Transact(ctx, n, t)
+	reads := each.Count(t.Steps, func(s cluster.Step) bool { return s.Append == 0 })
 	if result.Outcome == cluster.Acknowledged && len(result.Lists) != reads {
 		result.Outcome, result.Err = cluster.Unknown, fmt.Errorf("the client returned %d lists for %d reads", len(result.Lists), reads)
 	}

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
@@ -84,10 +85,7 @@ func (all *workers) finish(ctx context.Context, do func(load.Request) history.Op
 		close(all.stopping)
 	}
 	wait.For(ctx, all.stopped)
-	var locks []string
-	for _, c := range contests() {
-		locks = append(locks, c.lock)
-	}
+	locks := each.Map(contests(), func(c contest) string { return c.lock })
 	for i := range briefLocks {
 		locks = append(locks, briefLock(i))
 	}
