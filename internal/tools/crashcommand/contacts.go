@@ -39,11 +39,12 @@ func (r *Report) addContacts(x *execution) {
 // addRun notes the contacts of a run or a check of a point. A command may ask a server only to recover, and must not fail for that.
 func (s *sweep) addRun(p *Point, x *execution) {
 	s.report.addContacts(x)
-	p.refused = withNew(p.refused, s.newRefusals(x)...)
+	p.stopped = append(p.stopped, x.Violations...)
+	p.refused = withNew(p.refused, s.newRefusals(x.Refused)...)
 }
 
-func (s *sweep) newRefusals(x *execution) []string {
-	return slices.DeleteFunc(slices.Clone(x.Refused), func(server string) bool { return slices.Contains(s.tolerated, server) })
+func (s *sweep) newRefusals(refused []string) []string {
+	return slices.DeleteFunc(slices.Clone(refused), func(server string) bool { return slices.Contains(s.tolerated, server) })
 }
 
 func refusedReason(servers []string) string {

@@ -38,7 +38,7 @@ func (t *Task) Withhold(system runner.Campaign) {
 	t.Public = t.withWritten(found.Public)
 	for _, name := range found.ByName.Used(found.Public) {
 		source := secret.Source{Name: name}
-		if value := found.ByName[name]; variable(t.Env, name) == value && secret.LooksGenerated(value) {
+		if value := found.ByName[name]; t.Env.Get(name) == value && secret.LooksGenerated(value) {
 			source.Env = name
 		}
 		t.Public.Credentials = append(t.Public.Credentials, source)

@@ -20,49 +20,52 @@ const (
 )
 
 // prepare learns what undisturbed runs do to the database.
-func (d *databaseSweep) prepare(ctx context.Context) (err error) {
+func (d *databaseSweep) prepare(ctx context.Context) ([]candidate, error) {
 	d.limits = limits{total: cmp.Or(d.task.Timeout, FirstRunTimeout), afterExit: cmp.Or(d.task.Timeout, minPatience)}
 	if err := d.rewind(ctx); err != nil {
-		return err
+		return nil, err
 	}
 	start, err := sqlstate.Read(ctx, d.task.Cluster.Servers)
 	if err != nil {
-		return fmt.Errorf("read the database: %w", err)
+		return nil, fmt.Errorf("read the database: %w", err)
 	}
 	d.comparison = sqlstate.NewComparison(start, d.isIgnored)
 	wait.Sleep(ctx, clockStep) // so that new times differ from those of the setup
-	if d.once, err = d.runCommand(ctx, Point{}, d.newLog()); err != nil {
-		return err
+	if d.once, err = d.runUndisturbed(ctx); err != nil {
+		return nil, err
 	}
 	d.prepared = time.Now()
 	if err := d.findInstantCommits(ctx); err != nil {
-		return err
+		return nil, err
 	}
 	if err := d.requireUsable(d.once); err != nil {
-		return err
+		return nil, err
 	}
 	d.limits.total = cmp.Or(d.task.Timeout, DefaultTimeout+hangFactor*d.once.took)
 	d.limits.afterFault = cmp.Or(d.task.Timeout, minPatience+slowdown*d.once.took)
 	if d.task.Check != "" {
-		check, err := d.check(ctx, true)
+		check, err := d.runCheck(ctx, true, nil)
 		if err == nil {
 			err = d.require(check, check.hasSucceeded(), "the check fails after an undisturbed run")
 		}
 		if err != nil {
-			return err
+			return nil, err
 		}
 	}
-	if d.twice, err = d.runCommand(ctx, Point{}, d.newLog()); err != nil {
-		return err
+	if d.twice, err = d.runUndisturbed(ctx); err != nil {
+		return nil, err
 	}
 	if _, err := d.learnVariation(ctx, false); err != nil {
-		return err
+		return nil, err
 	}
 	if d.task.Check == "" && len(d.comparison.Differences(start, d.once.state)) == 0 {
 		d.report.Output = d.once.Output
-		return errors.New("the command changes nothing in the database that can be compared; let setup fill in data for it to work on")
+		return nil, errors.New("the command changes nothing in the database that can be compared; let setup fill in data for it to work on")
 	}
-	return nil
+	transactions := transactionsOf(d.once.log.requests)
+	d.report.Calls = len(d.once.log.requests)
+	d.report.Commits = len(transactions)
+	return d.task.selected(listRequestPoints(transactions, d.task.Suspects)), nil
 }
 
 // findInstantCommits lets each write of the first run count as a commit if a table has no transactions.
@@ -121,7 +124,7 @@ func (d *databaseSweep) learnVariation(ctx context.Context, runsTwice bool) (has
 	if !runsTwice {
 		return hasLearned, nil
 	}
-	if again, err = d.runCommand(ctx, Point{}, d.newLog()); err != nil {
+	if again, err = d.runUndisturbed(ctx); err != nil {
 		return false, err
 	}
 	return d.comparison.Learn(d.twice.state, again.state) || hasLearned, nil
@@ -138,7 +141,7 @@ func (d *databaseSweep) runWithGaps(ctx context.Context) (*databaseRun, error) {
 		log.afterMigration = func() { _ = gaps.Make(ctx, d.task.Cluster.Servers) } // the columns of sequences are left out in any case
 		log.afterMigration()
 	}
-	return d.runCommand(ctx, Point{}, log)
+	return d.runCommand(ctx, Point{}, log, d.limits)
 }
 
 // bookkeeping returns the columns of migration tools that vary, although undisturbed runs may not show it. Knex and Laravel number their

@@ -117,16 +117,9 @@ func (t transaction) kind() string {
 	return strings.Join(names, ", ")
 }
 
-// requestPoint is a point at a request that has not run yet.
-type requestPoint struct {
-	Point
-	call crashplan.Call
-	turn uint32 // 0 unless it repeats another point
-}
-
 // listRequestPoints returns the points of an undisturbed run in the order in which they are tried. They are numbered in the order of time.
 // Commits are alike if they and the commits before them are of the same kinds. The suspects count as unlike all others.
-func listRequestPoints(transactions []transaction, suspects []Address) (points []requestPoint) {
+func listRequestPoints(transactions []transaction, suspects []Address) (points []candidate) {
 	series := make([]string, len(transactions))
 	counts := map[string]int{}
 	for i, t := range transactions {
@@ -141,10 +134,9 @@ func listRequestPoints(transactions []transaction, suspects []Address) (points [
 		turn := crashplan.TurnOf(positions[series[i]], counts[series[i]])
 		positions[series[i]]++
 		for _, p := range t.points() {
-			p.Number = len(points) + 1
-			p.Commit = i + 1
-			p.call = crashplan.Call{Name: crashplan.Commit, File: series[i]}
-			if !slices.Contains(suspects, p.Address) {
+			p.number = len(points) + 1
+			p.commit = i + 1
+			if !slices.Contains(suspects, *p.address) {
 				p.turn = turn
 			}
 			points = append(points, p)
@@ -152,28 +144,27 @@ func listRequestPoints(transactions []transaction, suspects []Address) (points [
 	}
 	// A large migration has more distinct commits than a sweep has time for. So the order covers all its parts early: of nine commits, it
 	// begins with 1, 9, 5, 3 and 7.
-	slices.SortStableFunc(points, func(a, b requestPoint) int {
-		spreadA := crashplan.TurnOf(a.Commit-1, len(transactions))
-		spreadB := crashplan.TurnOf(b.Commit-1, len(transactions))
+	slices.SortStableFunc(points, func(a, b candidate) int {
+		spreadA := crashplan.TurnOf(a.commit-1, len(transactions))
+		spreadB := crashplan.TurnOf(b.commit-1, len(transactions))
 		return cmp.Or(cmp.Compare(a.turn, b.turn), cmp.Compare(spreadA, spreadB))
 	})
 	type faultKind struct {
 		fault   string
 		isAfter bool
 	}
-	points = crashplan.InTurns(points,
-		func(p requestPoint) crashplan.Call { return p.call }, func(p requestPoint) faultKind { return faultKind{p.Fault, p.IsAfter} })
-	slices.SortStableFunc(points, func(a, b requestPoint) int { return cmp.Compare(a.turn, b.turn) })
-	return points
+	callOf := func(p candidate) crashplan.Call {
+		return crashplan.Call{Name: crashplan.Commit, File: series[p.commit-1]}
+	}
+	return inTurns(points, callOf, func(p candidate) faultKind { return faultKind{p.fault, p.isAfter} })
 }
 
 // points gives an error also to the last write that can get one, because PostgreSQL's COMMIT cannot.
-func (t transaction) points() (points []requestPoint) {
+func (t transaction) points() (points []candidate) {
 	add := func(name string, r request) {
 		for _, f := range crashplan.FaultsAt(crashplan.Client, crashplan.Call{Name: name}) {
 			if f.Kind != ServerError || r.canFail {
-				point := Point{Fault: f.Kind, IsAfter: f.IsAfter, Address: r.address, Request: r.address.Call}
-				points = append(points, requestPoint{Point: point})
+				points = append(points, candidate{fault: f.Kind, isAfter: f.IsAfter, address: &r.address})
 			}
 		}
 	}

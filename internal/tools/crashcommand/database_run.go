@@ -36,8 +36,12 @@ func (d *databaseSweep) newLog() *requestLog {
 	return &requestLog{links: d.space.gateway.links(), counts: map[string]int{}}
 }
 
+func (d *databaseSweep) runUndisturbed(ctx context.Context) (*databaseRun, error) {
+	return d.runCommand(ctx, Point{}, d.newLog(), d.limits)
+}
+
 // runCommand runs the command with the fault of a point, if that has one, and reads the databases.
-func (d *databaseSweep) runCommand(ctx context.Context, p Point, log *requestLog) (*databaseRun, error) {
+func (d *databaseSweep) runCommand(ctx context.Context, p Point, log *requestLog, l limits) (*databaseRun, error) {
 	d.hasRun = true
 	servers := d.task.Cluster.Servers
 	log.wanted = p.Address
@@ -55,11 +59,7 @@ func (d *databaseSweep) runCommand(ctx context.Context, p Point, log *requestLog
 			wait.AfterFunc(running, rule.FirstHit(), x.announceHit)
 		}
 	}
-	limits := d.limits
-	if !d.hasOutlasted(p.Fault) {
-		limits.afterFault = limits.total // it may retry after ten seconds, and then do its work twice
-	}
-	err := x.run(ctx, d.space.command, limits)
+	err := x.run(ctx, d.space.command, l)
 	passage.close(ctx)
 	if err != nil {
 		return nil, err
@@ -107,10 +107,4 @@ func awaitEndOfSessions(ctx context.Context, servers []sqlstate.Server, before i
 		}
 		return err
 	})
-}
-
-// check runs the user's check on the present data.
-func (d *databaseSweep) check(ctx context.Context, hasSucceeded bool) (*execution, error) {
-	defer d.space.gateway.open(nil).close(ctx)
-	return d.runCheck(ctx, hasSucceeded, nil)
 }

@@ -1,7 +1,6 @@
 package crashcommand
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -15,7 +14,7 @@ import (
 // After a new difference, at least minConfirmations undisturbed runs must agree with the first one.
 const minConfirmations = 2
 
-// databaseSweep fills the report of a task with a cluster. Its points are the commits of the command, and its evidence is the database.
+// databaseSweep is the subject of a task with a cluster. Its points are the commits of the command, and its evidence is the database.
 // The files of the command only return to their start for each point.
 type databaseSweep struct {
 	*sweep
@@ -26,135 +25,89 @@ type databaseSweep struct {
 	needsItsIDs bool // the command fails if its sequences have gaps
 	gappedRuns  int
 	confirmed   []metrics.Signature
-	hasLearned  bool // since the last point
+
+	// The runs of the newest point. next is nil if the disturbed one has reported success.
+	disturbed, next *databaseRun
 }
 
-// run returns why the sweep could not go on.
-func (d *databaseSweep) run(ctx context.Context) error {
-	err := adapting(func() error {
-		d.report.Notes = nil
-		return d.prepare(ctx)
-	})
-	if err == nil {
-		err = d.checkPoints(ctx)
-	}
-	if d.twice != nil {
-		d.noteVariation()
-	}
-	return err
-}
-
-func (d *databaseSweep) checkPoints(ctx context.Context) error {
-	r := d.report
-	transactions := transactionsOf(d.once.log.requests)
-	r.Calls = len(d.once.log.requests)
-	r.Commits = len(transactions)
-	planned := slices.DeleteFunc(listRequestPoints(transactions, d.task.Suspects), func(p requestPoint) bool { return !d.task.selects(p.Fault, p.Number) })
-	if r.Total = len(planned); r.Total == 0 {
-		return errNoPoint
-	}
-	began := time.Now()
-	for queue := planned; len(queue) > 0 && d.mayGoOn(began, r.worstVerdict(), queue[0].turn, len(queue)); {
-		p, isReached, err := d.checkPoint(ctx, queue[0].Point)
-		queue = queue[1:]
-		if err := cmp.Or(err, d.progress(Progress{Checked: r.Total - len(queue), Total: r.Total})); err != nil {
-			return err
-		}
-		if d.hasLearned {
-			d.hasLearned = false
-			queue = slices.Concat(d.takeBackDifferences(planned), queue)
-		}
-		if isReached {
-			r.Points = append(r.Points, p)
-		} else {
-			r.Unreached++
-		}
-	}
-	return nil
-}
-
-// takeBackDifferences removes the points from the report whose differences may have turned out to vary by themselves, and returns them.
-func (d *databaseSweep) takeBackDifferences(planned []requestPoint) (again []requestPoint) {
-	d.report.Points = slices.DeleteFunc(d.report.Points, func(p Point) bool {
-		if p.Verdict == metrics.Pass || len(p.Differences) == 0 {
-			return false
-		}
-		again = append(again, planned[slices.IndexFunc(planned, func(other requestPoint) bool { return other.Number == p.Number })])
-		return true
-	})
-	return again
-}
-
-func (d *databaseSweep) checkPoint(ctx context.Context, planned Point) (p Point, isReached bool, err error) {
-	for range attempts {
-		err = adapting(func() (err error) {
-			p, isReached, err = d.try(ctx, planned)
-			return err
-		})
-		if err != nil || isReached {
-			break
-		}
-	}
-	return p, isReached, err
-}
-
-// try runs a point once, and judges it.
-func (d *databaseSweep) try(ctx context.Context, p Point) (_ Point, isReached bool, err error) {
-	began := time.Now()
+func (d *databaseSweep) try(ctx context.Context, p *Point, l limits) (isReached bool, err error) {
 	if err := d.rewind(ctx); err != nil {
-		return p, false, err
+		return false, err
 	}
-	var o outcome
-	if o.disturbed, err = d.runCommand(ctx, p, d.newLog()); err != nil {
-		return p, false, err
+	first, err := d.runCommand(ctx, *p, d.newLog(), d.allowRetries(l, p.Fault))
+	if err != nil {
+		return false, err
 	}
-	if !o.disturbed.isHit {
-		return p, false, d.require(o.disturbed.execution, o.disturbed.hasSucceeded(), "the command sometimes fails without a fault")
+	if !first.isHit {
+		return false, d.require(first.execution, first.hasSucceeded(), "the command sometimes fails without a fault")
 	}
-	if !o.disturbed.hasSucceeded() {
-		if o.next, err = d.runCommand(ctx, Point{}, d.newLog()); err != nil {
-			return p, false, err
+	d.observe(p, first.execution)
+	p.Calls = first.log.callsAround()
+	p.wasCutShort = first.hasHung
+	d.disturbed = first
+	d.next = nil
+	if !p.HasSucceeded {
+		if d.next, err = d.runUndisturbed(ctx); err != nil {
+			return false, err
 		}
+		d.observeRerun(p, d.next.execution)
 	}
-	if d.task.Check != "" {
-		if o.check, err = d.check(ctx, o.disturbed.hasSucceeded()); err != nil {
-			return p, false, err
-		}
+	if err := d.checkAfter(ctx, p); err != nil {
+		return false, err
 	}
-	p.DurationMS = metrics.Milliseconds(time.Since(began))
-	judged := d.judge(p, o)
-	if err := d.confirm(ctx, &judged, func() Point { return d.judge(p, o) }, d.hasCommittedAll(o)); err != nil {
-		return p, false, err
-	}
-	d.report.markKnown(&judged)
-	return judged, true, nil
+	d.judge(p)
+	return true, nil
 }
 
-// confirm makes further undisturbed runs if a point has a new difference. That may only be a time in minutes, or one of two random values.
-func (d *databaseSweep) confirm(ctx context.Context, p *Point, judge func() Point, runsTwice bool) error {
+// record takes back the earlier points whose differences may have turned out to vary by themselves. They have not kept their databases.
+func (d *databaseSweep) record(ctx context.Context, p *Point) (again []candidate, err error) {
+	hasLearned, err := d.confirm(ctx, p)
+	if err != nil {
+		return nil, err
+	}
+	r := d.report
+	r.Points = slices.DeleteFunc(r.Points, func(earlier Point) bool {
+		isStale := hasLearned && earlier.Verdict != metrics.Pass && len(earlier.Differences) > 0
+		if isStale {
+			again = append(again, earlier.planned)
+		}
+		return isStale
+	})
+	r.markKnown(p)
+	r.Points = append(r.Points, *p)
+	return again, nil
+}
+
+// confirm makes further undisturbed runs if the newest point has a new difference. That may only be a time in minutes, or one of two
+// random values.
+func (d *databaseSweep) confirm(ctx context.Context, p *Point) (hasLearned bool, err error) {
 	isNew := func(problem Problem) bool {
 		return problem.isDifference() && !slices.Contains(d.confirmed, problem.Signature)
 	}
+	runsTwice := d.hasCommittedAll()
 	began := time.Now()
 	for runs := 0; slices.ContainsFunc(p.Problems, isNew); runs++ {
 		if runs == maxConfirmations || runs >= minConfirmations && time.Since(began) > slowdown*confirmationTime {
 			d.confirmed = withNew(d.confirmed, each.Map(p.Problems, func(problem Problem) metrics.Signature { return problem.Signature })...)
 			break
 		}
-		hasLearned, err := d.learnVariation(ctx, runsTwice)
+		varies, err := d.learnVariation(ctx, runsTwice)
 		if err != nil && !errors.Is(err, errAdapted) {
-			return err
+			return false, err
 		}
-		if hasLearned {
-			d.hasLearned = true
-			*p = judge()
+		if varies {
+			hasLearned = true
+			d.judge(p)
 		}
 	}
-	return nil
+	return hasLearned, nil
 }
 
-// noteVariation names what the rule could not judge in full.
-func (d *databaseSweep) noteVariation() {
+// finish names the parts that the rule could not judge in full.
+func (d *databaseSweep) finish(context.Context, bool) error {
+	if d.twice == nil {
+		return nil
+	}
 	r := d.report
 	for _, o := range d.comparison.Varying(d.once.state) {
 		name := o.String()
@@ -166,4 +119,5 @@ func (d *databaseSweep) noteVariation() {
 	if others := len(d.task.Cluster.Addresses) - len(d.task.Cluster.Servers); others > 0 && d.task.Check == "" {
 		r.note("each point restores all nodes, but only the data of PostgreSQL and MySQL is compared")
 	}
+	return nil
 }

@@ -18,94 +18,47 @@ const (
 	hungRerun   = "the next run does not end"
 )
 
-// outcome is the evidence of a point at a request.
-type outcome struct {
-	disturbed *databaseRun
-	next      *databaseRun // nil if the disturbed run has reported success
-	check     *execution   // nil without a check
-}
-
 // hasCommittedAll reports whether the fault came too late to matter, so that the next run was like any second one.
-func (d *databaseSweep) hasCommittedAll(o outcome) bool {
-	return o.next != nil && len(d.comparison.Differences(d.once.state, o.disturbed.state)) == 0
+func (d *databaseSweep) hasCommittedAll() bool {
+	return d.next != nil && len(d.comparison.Differences(d.once.state, d.disturbed.state)) == 0
 }
 
-// judge fills in the evidence and the verdict of a point.
-func (d *databaseSweep) judge(p Point, o outcome) Point {
-	p.observeOutcome(o)
-	d.addRun(&p, o.disturbed.execution)
-	if o.next != nil {
-		d.addRun(&p, o.next.execution)
-	}
-	if o.check != nil {
-		d.addRun(&p, o.check)
-	}
-	isSecondRun := d.hasCommittedAll(o)
-	differences := d.differences(&p, o, isSecondRun)
+// judge derives the verdict of the newest point from its runs, and from the undisturbed runs so far.
+func (d *databaseSweep) judge(p *Point) {
+	p.Notes = nil
+	p.Differences = nil
+	p.refused = d.newRefusals(p.refused)
+	isSecondRun := d.hasCommittedAll()
+	differences := d.differences(p, isSecondRun)
 	for _, difference := range differences[:min(len(differences), maxListed)] {
 		p.Differences = append(p.Differences, difference.String())
 	}
+	var problems []Problem
 	var doubt string
-	switch next := o.next; {
-	case len(p.stopped) > 0:
-		doubt = stoppedReason(p.stopped)
-	case p.hasHungCheck:
-		doubt = "the check has " + p.CheckEnding + "; --timeout gives it more time"
+	switch next := d.next; {
+	case len(p.stopped) > 0, p.hasHungCheck: // decide gives the reason
 	case next != nil && next.hasHung && next.took < hangFactor*d.once.took:
-		doubt = "the next run has " + p.RerunEnding + "; --timeout gives it more time"
+		doubt = hungReason("the next run", p.RerunEnding)
 	case next != nil && !next.hasSucceeded() && (!isSecondRun || next.Status != d.twice.Status):
-		p.Problems = []Problem{rerunProblem(next)}
+		problems = []Problem{rerunProblem(next)}
 		p.Differences = nil // they only repeat that the work is unfinished
 	case p.hasFailedCheck:
-		p.Problems = []Problem{{Signature: failedCheck, Reason: failedCheck + " (" + p.CheckEnding + ")" + lastLine(p.CheckOutput)}}
-	case o.check == nil:
-		p.Problems = problemsOf(differences, p.HasSucceeded)
+		problems = []Problem{failedRun(failedCheck, p.CheckEnding, p.CheckOutput)}
+	case d.task.Check == "":
+		problems = problemsOf(differences, p.HasSucceeded)
 	}
-	if len(p.Problems) > 0 && len(p.refused) > 0 {
-		doubt = refusedReason(p.refused) + "; without that server, " + p.Problems[0].Reason
-		p.Problems = nil
-	}
-	switch {
-	case doubt != "":
-		p.Verdict = metrics.Inconclusive
-		p.Reason = doubt
-	case len(p.Problems) > 0:
-		p.Verdict = metrics.Fail
-		p.Reason = p.Problems[0].Reason
-	default:
-		p.Verdict = metrics.Pass
-	}
-	return p
-}
-
-func (p *Point) observeOutcome(o outcome) {
-	first := o.disturbed
-	p.Calls = first.log.callsAround()
-	p.Ending = first.ending()
-	p.HasSucceeded = first.hasSucceeded()
-	p.hasHung = first.hasHung
-	p.wasCutShort = first.hasHung
-	p.Output = first.Output
-	p.stopped = slices.Clone(first.Violations)
-	if o.next != nil {
-		p.RerunEnding = o.next.ending()
-		p.RerunOutput = o.next.Output
-		p.stopped = append(p.stopped, o.next.Violations...)
-	}
-	if o.check != nil {
-		p.observeCheck(o.check)
-	}
+	p.decide(problems, doubt)
 }
 
 // differences compares the final state with that of one undisturbed run, and after a late fault also with that of two.
-func (d *databaseSweep) differences(p *Point, o outcome, isSecondRun bool) []sqlstate.Difference {
-	final := cmp.Or(o.next, o.disturbed).state
+func (d *databaseSweep) differences(p *Point, isSecondRun bool) []sqlstate.Difference {
+	final := cmp.Or(d.next, d.disturbed).state
 	fromOne := d.comparison.Differences(d.once.state, final)
 	if !isSecondRun {
 		return fromOne
 	}
-	if !o.next.hasSucceeded() && o.next.Status == d.twice.Status {
-		p.Notes = append(p.Notes, fmt.Sprintf("after a fault at the last commit, the next run fails as any second run does (%s)", o.next.ending()))
+	if !d.next.hasSucceeded() && d.next.Status == d.twice.Status {
+		p.Notes = append(p.Notes, fmt.Sprintf("after a fault at the last commit, the next run fails as any second run does (%s)", d.next.ending()))
 	}
 	if len(fromOne) == 0 {
 		return nil
@@ -122,7 +75,7 @@ func rerunProblem(next *databaseRun) Problem {
 	if next.hasHung {
 		return Problem{Signature: hungRerun, Reason: "the next run has " + next.ending() + lastLine(next.Output)}
 	}
-	problem := Problem{Signature: failedRerun, Reason: failedRerun + " (" + next.ending() + ")" + lastLine(append(slices.Clip(next.Output), next.Error))}
+	problem := failedRun(failedRerun, next.ending(), append(slices.Clip(next.Output), next.Error))
 	if text := message.Normalize(next.Error); text != "" {
 		problem.Signature += metrics.Signature(": " + text)
 	}

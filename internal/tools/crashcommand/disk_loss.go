@@ -12,41 +12,35 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// diskLoss names the judged files from which the disk has taken something.
-type diskLoss struct {
-	unsynced, tornAppends []string
-	doubt                 string // why the loss may be incomplete
-}
-
 // runOnDisk runs the command, and then takes from its files what the fault loses. A power cut takes what was not synced. A failed sync
-// takes only its own pages, as Linux does once they have left its cache.
-func (x *execution) runOnDisk(ctx context.Context, l limits, s Settings) (total diskLoss, err error) {
-	if x.point.Fault == PowerCut || x.point.Fault == DiskError {
+// takes only its own pages, as Linux does once they have left its cache. The point gets the names of those files.
+func (x *execution) runOnDisk(ctx context.Context, l limits, s Settings, p *Point) error {
+	if p.Fault == PowerCut || p.Fault == DiskError {
 		x.models = x.space.newModels()
 	}
 	for _, model := range x.models {
 		defer model.Close() //nolint:gocritic // each is needed until the end
 	}
 	if err := x.run(ctx, x.space.command, l); err != nil {
-		return total, err
+		return err
 	}
 	for _, root := range slices.Sorted(maps.Keys(x.models)) {
 		model := x.models[root]
-		if x.point.Fault == DiskError {
+		if p.Fault == DiskError {
 			model.Follow(filecall.Effect{Kind: filecall.SyncsAll}, true)
 		}
-		loss, err := model.Cut(durable.Cut{State: x.point.state, TearsAppends: s.TearsAppends, Seed: uint64(s.Seed) + uint64(x.point.Number)})
+		loss, err := model.Cut(durable.Cut{State: p.planned.state, TearsAppends: s.TearsAppends, Seed: uint64(s.Seed) + uint64(p.Number)})
 		if err != nil {
-			return total, err
+			return err
 		}
-		x.addLoss(&total, root, loss)
+		x.addLoss(p, root, loss)
 	}
-	slices.Sort(total.unsynced)
-	total.unsynced = slices.Compact(total.unsynced)
-	return total, nil
+	slices.Sort(p.Unsynced)
+	p.Unsynced = slices.Compact(p.Unsynced)
+	return nil
 }
 
-func (x *execution) addLoss(total *diskLoss, root string, loss durable.Loss) {
+func (x *execution) addLoss(p *Point, root string, loss durable.Loss) {
 	judgedNames := func(files ...string) (names []string) {
 		for _, file := range files {
 			if name, role := x.space.locate(filepath.Join(root, file)); role == judged {
@@ -56,10 +50,10 @@ func (x *execution) addLoss(total *diskLoss, root string, loss durable.Loss) {
 		return names
 	}
 	harmed := judgedNames(loss.TornAppends...)
-	total.tornAppends = append(total.tornAppends, harmed...)
+	p.TornAppends = append(p.TornAppends, harmed...)
 	for _, change := range loss.Changes {
 		names := judgedNames(change.File)
-		total.unsynced = append(total.unsynced, names...)
+		p.Unsynced = append(p.Unsynced, names...)
 		if change.Kind != history.FileAttributesSet {
 			harmed = append(harmed, names...)
 		}
@@ -68,10 +62,10 @@ func (x *execution) addLoss(total *diskLoss, root string, loss durable.Loss) {
 		x.files.of(name).isHarmed = true
 	}
 	if loss.Blindness != "" {
-		total.doubt = loss.Blindness
+		p.doubt = loss.Blindness
 	}
 	if kept := judgedNames(loss.Kept...); len(kept) > 0 {
-		total.doubt = "the disk model cannot explain or undo a change of " + someOf(kept)
+		p.doubt = "the disk model cannot explain or undo a change of " + someOf(kept)
 	}
 }
 

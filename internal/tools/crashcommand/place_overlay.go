@@ -56,7 +56,7 @@ func (w *workspace) useOverlay(t Task, root string) (_ confine.Border, env []str
 		p.folders = append(p.folders, own)
 	}
 	env = append(env, tempVariables(w.temp)...)
-	if variable(t.Env, cacheVariable) == "" {
+	if t.Env.Get(cacheVariable) == "" {
 		p.folders = append(p.folders, p.chooseCache())
 		env = append(env, cacheVariable+"="+p.chooseCache())
 	}

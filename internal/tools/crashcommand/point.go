@@ -2,6 +2,7 @@ package crashcommand
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 
@@ -52,7 +53,7 @@ type Point struct {
 	CheckOutput []string `json:"check_output,omitempty"`
 	RerunOutput []string `json:"rerun_output,omitempty"`
 
-	state          durable.State
+	planned        candidate
 	states         []fileState
 	lost           map[string]string // the reasons, by the file that had the content
 	incomplete     []string          // new files
@@ -66,10 +67,15 @@ type Point struct {
 	hasHungCheck   bool
 }
 
-func newPoint(c candidate, calls []Call) Point {
-	p := Point{Number: c.number, Fault: c.fault, IsEnd: c.call == len(calls), FreeBytes: c.room * blockSize, state: c.state}
+func newPoint(c candidate) *Point {
+	p := &Point{
+		Number: c.number, Fault: c.fault, IsEnd: c.address == nil, FreeBytes: c.room * blockSize, Commit: c.commit, IsAfter: c.isAfter, planned: c,
+	}
 	if !p.IsEnd {
-		p.Address = calls[c.call].address
+		p.Address = *c.address
+	}
+	if c.commit > 0 {
+		p.Request = c.address.Call
 	}
 	if c.fault == PowerCut {
 		p.Keeps = map[durable.State]string{
@@ -112,28 +118,45 @@ func (p Point) Moment() string {
 	return text
 }
 
-func (p *Point) observe(x *execution, loss diskLoss) {
-	hit := slices.IndexFunc(x.calls, func(c Call) bool { return c.IsHit })
+// observeCalls keeps the call that the fault has hit, and its neighbors.
+func (p *Point) observeCalls(calls []Call) {
+	hit := slices.IndexFunc(calls, func(c Call) bool { return c.IsHit })
 	if hit >= 0 {
-		p.Call = x.calls[hit]
+		p.Call = calls[hit]
 	} else {
-		hit = len(x.calls)
+		hit = len(calls)
 	}
-	p.Calls = slices.Clone(x.calls[max(0, hit-callsBefore):min(len(x.calls), hit+1+callsAfter)])
+	p.Calls = slices.Clone(calls[max(0, hit-callsBefore):min(len(calls), hit+1+callsAfter)])
+}
+
+// observe notes the result of the run with the fault.
+func (s *sweep) observe(p *Point, x *execution) {
 	p.Ending = x.ending()
 	p.HasSucceeded = x.hasSucceeded()
 	p.hasHung = x.hasHung
 	p.Output = x.Output
-	p.stopped = x.Violations
-	p.Unsynced = loss.unsynced
-	p.TornAppends = loss.tornAppends
-	p.doubt = loss.doubt
+	s.addRun(p, x)
 }
 
-func (p *Point) observeCheck(x *execution) {
+func (s *sweep) observeRerun(p *Point, x *execution) {
+	p.RerunEnding = x.ending()
+	p.RerunOutput = x.Output
+	s.addRun(p, x)
+}
+
+// checkAfter runs the user's check, if there is one, on the state that a point has left.
+func (s *sweep) checkAfter(ctx context.Context, p *Point) error {
+	if s.task.Check == "" {
+		return nil
+	}
+	x, err := s.runCheck(ctx, p.HasSucceeded, nil)
+	if err != nil {
+		return err
+	}
 	p.CheckEnding = x.ending()
 	p.CheckOutput = x.Output
 	p.hasFailedCheck = !x.hasSucceeded()
 	p.hasHungCheck = x.hasHung
-	p.stopped = append(p.stopped, x.Violations...)
+	s.addRun(p, x)
+	return nil
 }

@@ -17,14 +17,21 @@ const (
 	maxPatterns = 32
 )
 
-// candidate is a point that has not run yet.
+// candidate is a point that has not run yet. It is much smaller than a Point, because a run can have millions.
 type candidate struct {
-	number int
-	call   int // its position; the number of calls for the end
-	fault  string
-	state  durable.State // of a power cut
-	room   int64         // of a full disk, in blocks
-	turn   uint32        // 0 unless it repeats another candidate
+	number  int
+	fault   string
+	address *Address // nil for the end
+	turn    uint32   // 0 unless it repeats another candidate
+
+	// In files:
+	call  int           // its position; the number of calls for the end
+	state durable.State // of a power cut
+	room  int64         // of a full disk, in blocks
+
+	// In a database:
+	commit  int
+	isAfter bool
 }
 
 // listPoints returns the points of an undisturbed run, in the order of time. A fault comes just before its call.
@@ -37,7 +44,7 @@ func listPoints(calls []Call) (all []candidate) {
 	used := int64(0)
 	for i, c := range calls {
 		for _, f := range crashplan.FaultsAt(crashplan.Command, crashplan.Call{Name: c.Name}) {
-			point := candidate{call: i, fault: f.Kind}
+			point := candidate{call: i, fault: f.Kind, address: &calls[i].address}
 			switch {
 			case f.Kind == DiskFull:
 				point.room = used
@@ -128,7 +135,7 @@ func (p *pageCache) newStates() (states []durable.State) {
 
 // distinctFirst orders points so that a sweep can end early. Calls are alike if they and the calls before them have the same names and
 // similar files.
-func distinctFirst(points []candidate, calls []Call, suspects []Address) {
+func distinctFirst(points []candidate, calls []Call, suspects []Address) []candidate {
 	type kind struct {
 		call, previous callKind
 		fault          string
@@ -142,7 +149,7 @@ func distinctFirst(points []candidate, calls []Call, suspects []Address) {
 	}
 	for _, group := range groups {
 		for i, p := range group[:len(group)-1] {
-			if !slices.Contains(suspects, calls[p.call].address) {
+			if !slices.Contains(suspects, *p.address) {
 				p.turn = crashplan.TurnOf(i, len(group))
 			}
 		}
@@ -150,8 +157,14 @@ func distinctFirst(points []candidate, calls []Call, suspects []Address) {
 	callOf := func(p candidate) crashplan.Call {
 		return crashplan.Call{Name: kinds[p.call+1].name, File: kinds[p.call+1].pattern}
 	}
-	copy(points, crashplan.InTurns(points, callOf, kindOf))
+	return inTurns(points, callOf, kindOf)
+}
+
+// inTurns is crashplan.InTurns, with the repetitions after all distinct points.
+func inTurns[Kind comparable](points []candidate, call func(candidate) crashplan.Call, kind func(candidate) Kind) []candidate {
+	points = crashplan.InTurns(points, call, kind)
 	slices.SortStableFunc(points, func(a, b candidate) int { return cmp.Compare(a.turn, b.turn) })
+	return points
 }
 
 type callKind struct {

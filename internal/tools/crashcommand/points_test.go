@@ -11,7 +11,7 @@ func TestDistinctCallsComeFirst(t *testing.T) {
 	calls := append(slices.Repeat([]Call{{Name: "write", File: "log", isJudged: true}}, 10), Call{Name: "unlink", File: "log", isJudged: true})
 	calls[8].address.Nth = 9
 	points := slices.DeleteFunc(listPoints(calls), func(c candidate) bool { return c.fault != Kill })
-	distinctFirst(points, calls, []Address{{Nth: 9}})
+	points = distinctFirst(points, calls, []Address{{Nth: 9}})
 	var order []int
 	for _, p := range points {
 		order = append(order, p.call)

@@ -3,32 +3,32 @@ package crashcommand
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"chaosctl/internal/sys/confine"
 	"chaosctl/internal/sys/filecall"
 )
 
 // prepare learns what the command does, and tries the check.
-func (s *sweep) prepare(ctx context.Context) (err error) {
+func (s *fileSweep) prepare(ctx context.Context) (_ []candidate, err error) {
 	r := s.report
 	s.versions = newVersions(s.space.oldContent)
 	s.limits = limits{total: cmp.Or(s.task.Timeout, DefaultTimeout), afterExit: cmp.Or(s.task.Timeout, minPatience)}
 	s.baseline = nil
 	s.tolerated = nil
-	r.Notes = nil
 	for range 2 {
 		x, err := s.runUndisturbed(ctx)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		s.baseline = x
 	}
 	b := s.baseline
+	s.hasIdleDaemon = b.hasLeftovers && b.lastCall.Before(b.exitedAt)
 	r.Calls = len(b.calls)
 	r.NeededBytes = b.disk.used * blockSize
 	if b.hasLeftovers {
@@ -40,21 +40,27 @@ func (s *sweep) prepare(ctx context.Context) (err error) {
 	}
 	if !slices.ContainsFunc(b.calls, func(c Call) bool { return c.isJudged && c.Name != filecall.Sync }) {
 		r.Output = b.Output
-		return fmt.Errorf("the command changes no file in %s, so nothing was tested", s.task.Source)
+		return nil, fmt.Errorf("the command changes no file in %s, so nothing was tested", s.task.Source)
 	}
 	s.limits.afterFault = cmp.Or(s.task.Timeout, minPatience+slowdown*b.took)
 	if !b.hasLeftovers {
 		s.limits.afterExit = s.limits.afterFault
 	}
 	if s.task.Check != "" {
-		return s.tryCheck(ctx)
+		err = s.tryCheck(ctx)
+	} else {
+		s.moves = findMoves(s.space, s.versions, s.unchangedInputs())
+		err = s.learnRerun(ctx)
 	}
-	s.moves = findMoves(s.space, s.versions, s.unchangedInputs())
-	return s.learnRerun(ctx)
+	if err != nil {
+		return nil, err
+	}
+	s.prepared = time.Now()
+	return distinctFirst(s.task.selected(listPoints(b.calls)), b.calls, s.task.Suspects), nil
 }
 
 // unchangedInputs returns the paths of the judged files that the command only reads, in the project and in the home folder.
-func (s *sweep) unchangedInputs() (paths []string) {
+func (s *fileSweep) unchangedInputs() (paths []string) {
 	for _, path := range slices.Sorted(maps.Keys(s.baseline.opened)) {
 		name, role := s.space.locate(path)
 		if _, hasChanged := s.versions.fresh[name]; role == judged && !hasChanged && !filepath.IsAbs(name) {
@@ -64,7 +70,7 @@ func (s *sweep) unchangedInputs() (paths []string) {
 	return paths
 }
 
-func (s *sweep) runUndisturbed(ctx context.Context) (*execution, error) {
+func (s *fileSweep) runUndisturbed(ctx context.Context) (*execution, error) {
 	if err := s.space.reset(); err != nil {
 		return nil, err
 	}
@@ -92,39 +98,12 @@ func (s *sweep) runUndisturbed(ctx context.Context) (*execution, error) {
 	return x, err
 }
 
-func (s *sweep) requireUsualEnding(x *execution) error {
+func (s *fileSweep) requireUsualEnding(x *execution) error {
 	return s.require(x, !x.hasHung && x.Status == s.baseline.Status, "the command sometimes ends in another way without a fault")
 }
 
-// require returns an error if a run without a fault was stopped, or has not ended as it must.
-func (s *sweep) require(x *execution, hasEndedWell bool, problem string) error {
-	s.report.addContacts(x)
-	s.report.Refused = withFew(s.report.Refused, x.Vacant)
-	if len(x.Violations) > 0 {
-		return errors.New(stoppedReason(x.Violations))
-	}
-	if hasEndedWell {
-		s.tolerated = withNew(s.tolerated, x.Refused...)
-		return nil
-	}
-	s.report.Output = x.Output
-	if refused := s.newRefusals(x); len(refused) > 0 {
-		return fmt.Errorf("%s; without that server, %s (%s)", refusedReason(refused), problem, x.ending())
-	}
-	for name, f := range x.files {
-		if f.isSplit {
-			s.report.note("a rename to %s has crossed file systems only in the overlay; let the command use $TMPDIR", name)
-			break
-		}
-	}
-	if x.hasHung {
-		return fmt.Errorf("%s (%s); --timeout gives it more time", problem, x.ending())
-	}
-	return fmt.Errorf("%s (%s)", problem, x.ending())
-}
-
 // tryCheck follows an undisturbed run.
-func (s *sweep) tryCheck(ctx context.Context) error {
+func (s *fileSweep) tryCheck(ctx context.Context) error {
 	opened := map[string]bool{}
 	x, err := s.runCheck(ctx, s.baseline.hasSucceeded(), opened)
 	if err != nil {
@@ -150,7 +129,7 @@ func (s *sweep) tryCheck(ctx context.Context) error {
 
 // readOriginal returns a path of the user's project that a check has opened in place of its copy, if the command changes a file in that
 // folder. Python opens only __pycache__/app.pyc for app.py.
-func (s *sweep) readOriginal(opened map[string]bool) string {
+func (s *fileSweep) readOriginal(opened map[string]bool) string {
 	for _, path := range slices.Sorted(maps.Keys(opened)) {
 		copied := s.space.current(path)
 		if copied == path || opened[copied] {
@@ -164,17 +143,4 @@ func (s *sweep) readOriginal(opened map[string]bool) string {
 		}
 	}
 	return ""
-}
-
-func (s *sweep) runCheck(ctx context.Context, hasSucceeded bool, opened map[string]bool) (*execution, error) {
-	value := "=0"
-	if hasSucceeded {
-		value = "=1"
-	}
-	check := s.space.check
-	check.Env = append(check.Env, SucceededVariable+value)
-	x := newExecution(s.space, Point{})
-	x.opened = opened
-	err := x.run(ctx, check, limits{total: s.limits.total})
-	return x, err
 }

@@ -24,7 +24,7 @@ type rerun struct {
 }
 
 // learnRerun follows an undisturbed run. It finds out whether the command can run twice.
-func (s *sweep) learnRerun(ctx context.Context) error {
+func (s *fileSweep) learnRerun(ctx context.Context) error {
 	if len(s.report.Servers) > 0 {
 		s.report.note("the command was not run again after each fault, because an allowed server keeps its changes")
 		return nil
@@ -47,7 +47,7 @@ func (s *sweep) learnRerun(ctx context.Context) error {
 }
 
 // runAgain follows the run of a point, and its check.
-func (s *sweep) runAgain(ctx context.Context, p *Point, first *execution, l limits) (err error) {
+func (s *fileSweep) runAgain(ctx context.Context, p *Point, first *execution, l limits) (err error) {
 	r := &rerun{}
 	if r.before, err = s.space.judgedChanges(); err != nil {
 		return err
@@ -76,16 +76,13 @@ func (s *sweep) runAgain(ctx context.Context, p *Point, first *execution, l limi
 		fresh, isResult := s.versions.fresh[name]
 		r.hadProgress = r.hadProgress || isResult && (content == fresh || s.versions.old(name).Exists || s.versions.varies(name))
 	}
-	s.addRun(p, x)
 	p.rerun = r
-	p.RerunEnding = x.ending()
-	p.RerunOutput = x.Output
-	p.stopped = append(p.stopped, x.Violations...)
+	s.observeRerun(p, x)
 	return nil
 }
 
 // leftovers returns the files and folders that a run has created and left, unlike an undisturbed one.
-func (s *sweep) leftovers(x *execution) (names []string) {
+func (s *fileSweep) leftovers(x *execution) (names []string) {
 	for _, name := range slices.Sorted(maps.Keys(x.created)) {
 		if !s.versions.fresh[name].Exists && exists(s.space.currentPath(name)) {
 			names = append(names, name)

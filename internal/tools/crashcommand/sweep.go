@@ -4,14 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
-	"path/filepath"
+	"fmt"
 	"slices"
-	"syscall"
 	"time"
 
-	"chaosctl/internal/sys/filecall"
-	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics"
 )
 
@@ -32,36 +28,44 @@ const (
 	maxAdaptations = 200
 )
 
-// sweep fills the report of a task.
+// subject is the thing that a sweep judges: the files of the command, or its database.
+type subject interface {
+	// prepare makes the undisturbed runs, and sets the limits. It returns the selected points in the order in which they are tried.
+	prepare(ctx context.Context) ([]candidate, error)
+	// try runs the command once with the fault of a point, and fills in the evidence and the verdict.
+	try(ctx context.Context, p *Point, l limits) (isReached bool, err error)
+	// record adds a point to the report. If its failure may be natural variation, further undisturbed runs decide that.
+	// It returns the earlier points that it has removed from the report, which must run again.
+	record(ctx context.Context, p *Point) (again []candidate, err error)
+	// finish completes the report. isComplete is false after an error, even one of prepare.
+	finish(ctx context.Context, isComplete bool) error
+}
+
+// sweep fills the report of a task. Each subject embeds it.
 type sweep struct {
 	task     Task
 	space    *workspace
 	report   *Report
 	progress func(Progress) error
 
-	versions     *versions
-	moves        []move
-	baseline     *execution // the newest undisturbed run before the points
-	rerunEndings []syscall.WaitStatus
-	tolerated    []string // the refusals in spite of which undisturbed runs have ended well
-	limits       limits
-	prepared     time.Time
-	hasConfirmed bool
+	limits        limits
+	hasIdleDaemon bool      // a background process never ends, and changes nothing after the command's exit
+	tolerated     []string  // the refusals in spite of which undisturbed runs have ended well
+	prepared      time.Time // clockStep counts from here
 }
 
 // run returns why the sweep could not go on.
-func (s *sweep) run(ctx context.Context) error {
-	if err := adapting(func() error { return s.prepare(ctx) }); err != nil {
+func (s *sweep) run(ctx context.Context, sub subject) error {
+	var queue []candidate
+	err := adapting(func() (err error) {
+		s.report.Notes = nil
+		queue, err = sub.prepare(ctx)
 		return err
-	}
-	s.prepared = time.Now()
-	err := s.checkPoints(ctx)
+	})
 	if err == nil {
-		err = s.confirm(ctx)
+		err = s.checkPoints(ctx, sub, queue)
 	}
-	s.judgePoints(err == nil && ctx.Err() == nil)
-	s.noteFiles()
-	return err
+	return cmp.Or(err, sub.finish(ctx, err == nil))
 }
 
 // adapting repeats a step until the place has shown the command its files as they are.
@@ -74,84 +78,37 @@ func adapting(step func() error) error {
 	return errAdapted
 }
 
-// confirm looks for further files that vary by themselves. A file with one of two random orders is often equal in three runs, so it goes
-// on while a failure rests on content that an undisturbed run might leave.
-func (s *sweep) confirm(ctx context.Context) error {
-	isSuspect := func(p Point) bool { return p.restsOnStableContent(s.versions) }
-	if !slices.ContainsFunc(s.report.Points, isSuspect) || !wait.Sleep(ctx, clockStep-time.Since(s.prepared)) {
-		return nil
-	}
-	s.hasConfirmed = true
-	began := time.Now()
-	for range maxConfirmations {
-		err := adapting(func() error {
-			_, err := s.runUndisturbed(ctx)
-			return err
-		})
-		if err != nil || time.Since(began) > confirmationTime || !slices.ContainsFunc(s.report.Points, isSuspect) {
-			return err
-		}
-	}
-	return nil
-}
-
-// judgePoints returns the worst verdict that counts.
-func (s *sweep) judgePoints(isConfirmed bool) metrics.Verdict {
-	verdict := metrics.Pass
-	for i := range s.report.Points {
-		verdict = metrics.Merge(verdict, s.judge(&s.report.Points[i], isConfirmed))
-	}
-	return verdict
-}
-
-// judge returns a pass for a point whose problems are all known.
-func (s *sweep) judge(p *Point, isConfirmed bool) metrics.Verdict {
-	p.judge(s.versions, isConfirmed)
-	if s.report.markKnown(p); p.IsKnown {
-		return metrics.Pass
-	}
-	return p.Verdict
-}
-
-func (s *sweep) checkPoints(ctx context.Context) error {
+func (s *sweep) checkPoints(ctx context.Context, sub subject, queue []candidate) error {
 	r := s.report
-	points := slices.DeleteFunc(listPoints(s.baseline.calls), func(c candidate) bool { return !s.task.selects(c.fault, c.number) })
-	if r.Total = len(points); r.Total == 0 {
-		return errNoPoint
+	if r.Total = len(queue); r.Total == 0 {
+		return errors.New("the command has no crash point with that fault or number")
 	}
-	distinctFirst(points, s.baseline.calls, s.task.Suspects)
 	began := time.Now()
-	verdict := metrics.Pass
-	for i, c := range points {
-		if !s.mayGoOn(began, verdict, c.turn, len(points)-i) {
-			break
-		}
-		p, isReached, err := s.checkPoint(ctx, newPoint(c, s.baseline.calls))
-		if err := cmp.Or(err, s.progress(Progress{Checked: i + 1, Total: r.Total})); err != nil {
+	for len(queue) > 0 && s.mayGoOn(began, queue) {
+		p, err := s.checkPoint(ctx, sub, queue[0])
+		queue = queue[1:]
+		if err := cmp.Or(err, s.progress(Progress{Checked: r.Total - len(queue), Total: r.Total})); err != nil {
 			return err
 		}
-		if !isReached {
+		if p == nil {
 			r.Unreached++
 			continue
 		}
-		verdict = metrics.Merge(verdict, s.judge(&p, true))
-		r.Points = append(r.Points, p)
-		if !s.hasConfirmed && p.restsOnStableContent(s.versions) { // a timestamp must not end the sweep early
-			if err := s.confirm(ctx); err != nil {
-				return err
-			}
-			verdict = s.judgePoints(true)
+		again, err := sub.record(ctx, p)
+		if err != nil {
+			return err
 		}
+		queue = slices.Insert(queue, 0, again...)
 	}
 	return nil
 }
 
-var errNoPoint = errors.New("the command has no crash point with that fault or number")
-
-// mayGoOn takes the verdict so far and the turn of the next point. If it returns false, the report says why the rest is left.
-func (s *sweep) mayGoOn(began time.Time, verdict metrics.Verdict, turn uint32, remaining int) bool {
+// mayGoOn reports whether the next point is to run. If not, the report says why the rest is left.
+func (s *sweep) mayGoOn(began time.Time, queue []candidate) bool {
 	r := s.report
-	isSampled := turn > 0 && r.Total > fewPoints
+	verdict := r.worstVerdict()
+	isRepetition := queue[0].turn > 0
+	isSampled := isRepetition && r.Total > fewPoints
 	limit := cmp.Or(s.task.For, MaxTime)
 	if verdict != metrics.Pass || isSampled {
 		limit = cmp.Or(s.task.For, SampleTime)
@@ -160,134 +117,90 @@ func (s *sweep) mayGoOn(began time.Time, verdict metrics.Verdict, turn uint32, r
 	case s.task.FailFast && verdict == metrics.Fail:
 		r.isPartial = true
 	case time.Since(began) > limit:
-		r.skip(remaining, time.Since(began).Round(time.Second), turn > 0)
+		r.skip(len(queue), time.Since(began).Round(time.Second), isRepetition)
 	default:
 		return true
 	}
 	return false
 }
 
-func (s *sweep) checkPoint(ctx context.Context, planned Point) (p Point, isReached bool, err error) {
+// checkPoint returns nil if no attempt has reached the point.
+func (s *sweep) checkPoint(ctx context.Context, sub subject, c candidate) (p *Point, err error) {
 	try := func(l limits) error {
-		return adapting(func() (err error) {
-			p, isReached, err = s.try(ctx, planned, l)
+		return adapting(func() error {
+			began := time.Now()
+			p = newPoint(c)
+			isReached, err := sub.try(ctx, p, l)
+			p.DurationMS = metrics.Milliseconds(time.Since(began))
+			if !isReached {
+				p = nil
+			}
 			return err
 		})
 	}
-	if b := s.baseline; b.hasLeftovers && b.lastCall.Before(b.exitedAt) {
+	if s.hasIdleDaemon {
 		hasty := s.limits
 		hasty.afterExit = daemonPatience
-		if err = try(hasty); err != nil || isReached && p.Verdict == metrics.Pass {
-			return p, isReached, err
+		if err = try(hasty); err != nil || p != nil && p.Verdict == metrics.Pass {
+			return p, err
 		}
 	}
 	for range attempts {
-		if err = try(s.limits); err != nil || isReached {
+		if err = try(s.limits); err != nil || p != nil {
 			break
 		}
 	}
-	return p, isReached, err
+	return p, err
 }
 
-// hasOutlasted reports whether the command has outlasted the timeout after an error. Waiting that long again would use up the sweep's time.
-func (s *sweep) hasOutlasted(fault string) bool {
-	return slices.ContainsFunc(s.report.Points, func(p Point) bool { return p.Fault == fault && p.hasHung })
+// allowRetries extends the limit after a fault that does not ask the command to end. It may retry for ten seconds, and then give up or do
+// its work twice. Once a run has outlasted even that limit, waiting so long again would use up the sweep's time.
+func (s *sweep) allowRetries(l limits, fault string) limits {
+	if !slices.ContainsFunc(s.report.Points, func(p Point) bool { return p.Fault == fault && p.hasHung }) {
+		l.afterFault = max(l.afterFault, l.total)
+	}
+	return l
 }
 
-// try runs a point once, and judges it.
-func (s *sweep) try(ctx context.Context, p Point, l limits) (_ Point, isReached bool, err error) {
-	began := time.Now()
-	if err := s.space.reset(); err != nil {
-		return p, false, err
+// require returns an error if a run without a fault was stopped, or has not ended as it must.
+func (s *sweep) require(x *execution, hasEndedWell bool, problem string) error {
+	s.report.addContacts(x)
+	s.report.Refused = withFew(s.report.Refused, x.Vacant)
+	if len(x.Violations) > 0 {
+		return errors.New(stoppedReason(x.Violations))
 	}
-	disturbed := l
-	if (p.Fault == DiskFull || p.Fault == DiskError) && !s.hasOutlasted(p.Fault) {
-		// An error does not ask the command to end. It may retry for five seconds, give up, and report success.
-		disturbed.afterFault = max(l.afterFault, l.total)
-	}
-	x := newExecution(s.space, p)
-	loss, err := x.runOnDisk(ctx, disturbed, s.task.Settings)
-	if err == nil && !x.isHit {
-		err = s.requireUsualEnding(x)
-	}
-	if err != nil || !x.isHit && !p.IsEnd {
-		return p, false, err
-	}
-	p.observe(x, loss)
-	p.wasCutShort = x.hasHung || x.hasLeftovers && !s.baseline.hasLeftovers
-	s.addRun(&p, x)
-	if err := s.inspect(ctx, &p, x); err != nil {
-		return p, false, err
-	}
-	// A second run cannot change the verdict on a file that is empty or missing.
-	if p.judge(s.versions, false); s.report.Reruns && p.Verdict != metrics.Fail && !p.wasCutShort {
-		if err := s.runAgain(ctx, &p, x, l); err != nil {
-			return p, false, err
-		}
-	}
-	s.report.Stopped = withFew(s.report.Stopped, p.stopped)
-	p.judge(s.versions, true)
-	p.DurationMS = metrics.Milliseconds(time.Since(began))
-	return p, true, nil
-}
-
-// inspect reads the files that a fault has left, and runs the check.
-func (s *sweep) inspect(ctx context.Context, p *Point, x *execution) error {
-	changed, err := s.space.judgedChanges() // before a check repairs them
-	if err != nil {
-		return err
-	}
-	p.states = statesOf(s.space, s.versions, changed, x.files)
-	if p.claim() != allDone {
-		p.states = slices.DeleteFunc(p.states, func(f fileState) bool { return f.now == f.old })
-	}
-	if s.task.Check == "" {
-		p.lost = lostContent(s.space, s.versions, s.moves, changed, x.files)
-		p.doubt = cmp.Or(p.doubt, s.versions.gap(changed, s.moves))
+	if hasEndedWell {
+		s.tolerated = withNew(s.tolerated, x.Refused...)
 		return nil
 	}
-	check, err := s.runCheck(ctx, p.HasSucceeded, nil)
-	if err == nil {
-		p.observeCheck(check)
-		s.addRun(p, check)
+	s.report.Output = x.Output
+	if refused := s.newRefusals(x.Refused); len(refused) > 0 {
+		return fmt.Errorf("%s; without that server, %s (%s)", refusedReason(refused), problem, x.ending())
 	}
-	return err
-}
-
-// noteFiles names the files that the rule could not judge in full.
-func (s *sweep) noteFiles() {
-	r := s.report
-	r.Varying = s.versions.varying()
-	if len(r.Varying) > 0 {
-		r.note("these files differ between undisturbed runs: %s", someOf(r.Varying))
-	}
-	if s.task.Check != "" {
-		return
-	}
-	incomplete := map[string]bool{}
-	for _, p := range r.Points {
-		for _, name := range p.incomplete {
-			incomplete[name] = true
+	for name, f := range x.files {
+		if f.isSplit {
+			s.report.note("a rename to %s has crossed file systems only in the overlay; let the command use $TMPDIR", name)
+			break
 		}
 	}
-	// New files decide only if neither an existing file nor a second run can.
-	isCache := map[string]bool{}
-	touchesExisting := s.versions.changesExisting() || slices.ContainsFunc(s.baseline.calls, func(c Call) bool {
-		changesData := c.address.File != "" && c.Name != filecall.Sync && c.Name != filecall.Attributes
-		return changesData && !s.space.isInCache(filepath.Dir(s.space.pathOf(c.address.File)), isCache)
-	})
-	writes := slices.ContainsFunc(s.baseline.calls, func(c Call) bool { return c.isJudged && c.Name == filecall.Write })
-	switch names := someOf(slices.Sorted(maps.Keys(incomplete))); {
-	case len(s.versions.fresh) == 0 && !touchesExisting && (!writes || !r.Reruns):
-		r.doubt("the command changes no file's content, so only --check can judge it")
-	case len(s.versions.fresh) == 0 && !touchesExisting:
-		r.note("the command changes only caches and temporary files, so only its next run was judged")
-	case !touchesExisting && s.versions.isAllSporadic():
-		r.doubt("only --check can judge a new file whose name differs between undisturbed runs: %s", someOf(r.Varying))
-	case len(incomplete) == 0:
-	case touchesExisting || r.Reruns:
-		r.note("a fault can leave a new file incomplete, which is no damage by itself: %s", names)
-	default:
-		r.doubt("only --check can judge a new file that a fault leaves incomplete: %s", names)
+	if x.hasHung {
+		return fmt.Errorf("%s (%s); --timeout gives it more time", problem, x.ending())
 	}
+	return fmt.Errorf("%s (%s)", problem, x.ending())
+}
+
+func (s *sweep) runCheck(ctx context.Context, hasSucceeded bool, opened map[string]bool) (*execution, error) {
+	if s.space.gateway != nil {
+		defer s.space.gateway.open(nil).close(ctx)
+	}
+	value := "=0"
+	if hasSucceeded {
+		value = "=1"
+	}
+	check := s.space.check
+	check.Env = append(check.Env, SucceededVariable+value)
+	x := newExecution(s.space, Point{})
+	x.opened = opened
+	err := x.run(ctx, check, limits{total: s.limits.total})
+	return x, err
 }

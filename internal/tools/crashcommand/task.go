@@ -1,5 +1,5 @@
 // Package crashcommand interrupts a command at each call that changes a file, and judges what is left. With a cluster, it
-// interrupts the command at each commit instead, and judges the database: see databaseSweep.
+// interrupts the command at each commit instead, and judges the database: see subject.
 //
 // Undisturbed runs give the calls, and the new content of each file. They run on an overlay of the user's files, or else in a copy. Each
 // crash point then discards all changes, and runs the command with one fault. The hook on calls and the disk model are those of services.
@@ -27,6 +27,7 @@ import (
 	"chaosctl/internal/sys/confine"
 	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/overlay"
+	"chaosctl/internal/sys/userenv"
 	"chaosctl/internal/sys/workcopy"
 	"chaosctl/internal/tools/up"
 	"chaosctl/metrics"
@@ -101,7 +102,7 @@ type Task struct {
 	Public   Settings      // without credentials
 	Secrets  secret.Values // of System
 	Searched []string      // the credentials that the command may print
-	Env      []string
+	Env      userenv.Environment
 	Input    []byte
 	Dir      string // of the results
 	TempDir  string // for the copy, or the layers of the overlay
@@ -113,14 +114,16 @@ type Task struct {
 	WhyNoOverlay string
 }
 
-// selects reports whether a point is to be checked.
-func (t Task) selects(fault string, number int) bool {
-	return slices.Contains(t.Faults, fault) && (t.Point == 0 || t.Point == number)
+// selected returns the points that are to be checked.
+func (t Task) selected(points []candidate) []candidate {
+	return slices.DeleteFunc(points, func(c candidate) bool {
+		return !slices.Contains(t.Faults, c.fault) || t.Point != 0 && t.Point != c.number
+	})
 }
 
 // usersTemp returns the folder in which the command would keep its temporary files.
 func (t Task) usersTemp() string {
-	if dir := variable(t.Env, "TMPDIR"); filepath.IsAbs(dir) {
+	if dir := t.Env.Get("TMPDIR"); filepath.IsAbs(dir) {
 		return Resolve(dir)
 	}
 	return Resolve("/tmp")
@@ -220,11 +223,11 @@ func serve(ctx context.Context, encoded []byte, parent *child.Parent) error {
 	if err := s.progress(Progress{Place: report.Place}); err != nil {
 		return err
 	}
-	run := s.run
+	var sub subject = &fileSweep{sweep: &s}
 	if t.Cluster != nil {
-		run = (&databaseSweep{sweep: &s}).run
+		sub = &databaseSweep{sweep: &s}
 	}
-	if err := run(ctx); ctx.Err() != nil {
+	if err := s.run(ctx, sub); ctx.Err() != nil {
 		report.doubt("the sweep was interrupted")
 	} else if err != nil {
 		report.doubt("%v", err)

@@ -35,8 +35,17 @@ func fileProblem(kind, file, reason string) Problem {
 	return Problem{Signature: metrics.Signature(kind + ": " + message.OneLine(file)), File: file, Reason: reason}
 }
 
-// judge derives the verdict from the evidence. It never blames the command for a stopped change, a refusal or a time limit. Until the
-// versions are confirmed, it does not blame content that may only have a later timestamp.
+// failedRun returns the problem of a check or a second run.
+func failedRun(kind, ending string, output []string) Problem {
+	return Problem{Signature: metrics.Signature(kind), Reason: kind + " (" + ending + ")" + lastLine(output)}
+}
+
+func hungReason(run, ending string) string {
+	return run + " has " + ending + "; --timeout gives it more time"
+}
+
+// judge derives the verdict on files from the evidence. Until the versions are confirmed, it does not blame content that may only have a
+// later timestamp.
 func (p *Point) judge(v *versions, isConfirmed bool) {
 	j := judgement{point: p, versions: v, isConfirmed: isConfirmed, doubt: p.doubt}
 	p.Damage = nil
@@ -50,23 +59,29 @@ func (p *Point) judge(v *versions, isConfirmed bool) {
 	if len(j.problems) == 0 && p.rerun != nil {
 		j.applyRerun(p.rerun)
 	}
+	p.decide(j.problems, j.doubt)
+	if p.Verdict == metrics.Fail && p.wasCutShort {
+		p.decide(nil, "the command went on after the fault until chaosctl killed it (see --timeout); then "+p.Reason)
+	}
+}
+
+// decide sets the verdict for both subjects. It never blames the command for a stopped change, a refusal or a check that hangs.
+func (p *Point) decide(problems []Problem, doubt string) {
 	p.Verdict = metrics.Inconclusive
 	p.Problems = nil
 	switch {
 	case len(p.stopped) > 0:
 		p.Reason = stoppedReason(p.stopped)
 	case p.hasHungCheck:
-		p.Reason = "the check has " + p.CheckEnding + "; --timeout gives it more time"
-	case len(j.problems) > 0 && len(p.refused) > 0:
-		p.Reason = refusedReason(p.refused) + "; without that server, " + j.problems[0].Reason
-	case len(j.problems) > 0 && p.wasCutShort:
-		p.Reason = "the command went on after the fault until chaosctl killed it (see --timeout); then " + j.problems[0].Reason
-	case len(j.problems) > 0:
+		p.Reason = hungReason("the check", p.CheckEnding)
+	case len(problems) > 0 && len(p.refused) > 0:
+		p.Reason = refusedReason(p.refused) + "; without that server, " + problems[0].Reason
+	case len(problems) > 0:
 		p.Verdict = metrics.Fail
-		p.Problems = j.problems
-		p.Reason = j.problems[0].Reason
-	case j.doubt != "":
-		p.Reason = j.doubt
+		p.Problems = problems
+		p.Reason = problems[0].Reason
+	case doubt != "":
+		p.Reason = doubt
 	default:
 		p.Verdict = metrics.Pass
 		p.Reason = ""
@@ -162,11 +177,11 @@ func (j *judgement) applyCheck() {
 	if !p.hasFailedCheck {
 		return
 	}
-	reason := failedCheck + " (" + p.CheckEnding + ")" + lastLine(p.CheckOutput)
+	problem := failedRun(failedCheck, p.CheckEnding, p.CheckOutput)
 	if p.HasSucceeded {
-		reason = "the command reported success, and " + reason
+		problem.Reason = "the command reported success, and " + problem.Reason
 	}
-	j.problems = append(j.problems, Problem{Signature: failedCheck, Reason: reason})
+	j.problems = append(j.problems, problem)
 }
 
 func (j *judgement) applyRerun(r *rerun) {
@@ -179,10 +194,10 @@ func (j *judgement) applyRerun(r *rerun) {
 		p.Notes = append(p.Notes, "a fault can leave the lock "+r.lock+"; the next run names it, and changes nothing")
 		return
 	case r.hasHung:
-		j.addDoubt("the next run has " + p.RerunEnding + "; --timeout gives it more time")
+		j.addDoubt(hungReason("the next run", p.RerunEnding))
 		return
 	case r.hasFailed:
-		j.problems = append(j.problems, Problem{Signature: failedRerun, Reason: failedRerun + " (" + p.RerunEnding + ")" + lastLine(p.RerunOutput)})
+		j.problems = append(j.problems, failedRun(failedRerun, p.RerunEnding, p.RerunOutput))
 		return
 	}
 	for _, f := range spoiled {

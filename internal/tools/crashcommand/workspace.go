@@ -72,7 +72,7 @@ func newWorkspace(t Task) (w *workspace, err error) {
 	}
 	script := stopAtFailedLine(t.Check)
 	w = &workspace{scope: scope{project: t.Source, allowed: t.Allowed}, redactor: t.redactor()}
-	if home := variable(t.Env, "HOME"); filepath.IsAbs(home) && Resolve(home) != "/" {
+	if home := t.Env.Get("HOME"); filepath.IsAbs(home) && Resolve(home) != "/" {
 		w.home = Resolve(home)
 	}
 	setUp := w.useOverlay
@@ -97,15 +97,6 @@ func newWorkspace(t Task) (w *workspace, err error) {
 	w.command = confine.Command{Args: each.Map(t.Command, w.adapt), Env: env, Dir: dir, Input: input}
 	w.supervisor, err = confine.New(border)
 	return w, err
-}
-
-func variable(env []string, name string) string {
-	for _, entry := range env {
-		if value, isIt := strings.CutPrefix(entry, name+"="); isIt {
-			return value
-		}
-	}
-	return ""
 }
 
 const cacheVariable = "XDG_CACHE_HOME"
