@@ -17,13 +17,13 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
+	"chaosctl/cmd/cli"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/cli/chaosctl"
-	"chaosctl/internal/runner"
-	"chaosctl/internal/runner/campaign"
-	"chaosctl/internal/runner/catalog"
 	"chaosctl/internal/sys/child"
 	"chaosctl/metrics/check"
+	"chaosctl/runner"
+	"chaosctl/runner/campaign"
+	"chaosctl/runner/catalog"
 	"chaosctl/runner/load"
 )
 
@@ -43,7 +43,7 @@ type Registry struct {
 func Builtin() Registry { return Registry(catalog.Builtin()) }
 
 // Main runs the command line of chaosctl with a registry, and returns the exit status.
-func Main(r Registry) int { return chaosctl.Execute(runner.Registry(r)) }
+func Main(r Registry) int { return cli.Execute(runner.Registry(r)) }
 
 // ServeChild does the work of a child process, and returns its exit status. It returns false if this process is none. A program
 // that runs campaigns without Main must call it first.

@@ -3,9 +3,9 @@ package chaos
 import (
 	"context"
 
-	"chaosctl/internal/runner"
-	"chaosctl/internal/runner/campaign"
 	"chaosctl/metrics"
+	"chaosctl/runner"
+	"chaosctl/runner/campaign"
 	"chaosctl/runner/event"
 )
 

@@ -21,7 +21,7 @@ import (
 	chaos "chaosctl"
 	"chaosctl/cluster"
 	"chaosctl/internal/cli/termtext"
-	"chaosctl/internal/runner"
+	"chaosctl/runner"
 )
 
 // process describes the test binary.

@@ -17,11 +17,11 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/tools/doctor"
 	"chaosctl/metrics"
 	"chaosctl/metrics/check"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
+	"chaosctl/runner/tools/doctor"
 )
 
 // scenarioVariable selects what TestScenario does. The other tests run it in a process of its own, because most scenarios fail.

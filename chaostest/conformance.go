@@ -15,12 +15,12 @@ import (
 	"chaosctl/cluster/sandbox"
 	"chaosctl/cluster/system"
 	"chaosctl/internal/cli/termtext"
-	"chaosctl/internal/runner"
-	"chaosctl/internal/runner/campaign"
-	"chaosctl/internal/runner/catalog"
 	"chaosctl/internal/sys/feature"
-	"chaosctl/internal/tools/checksystem"
-	"chaosctl/internal/tools/conformance"
+	"chaosctl/runner"
+	"chaosctl/runner/campaign"
+	"chaosctl/runner/catalog"
+	"chaosctl/runner/tools/checksystem"
+	"chaosctl/runner/tools/conformance"
 )
 
 // CheckFaults runs the conformance suite for each of the campaign's faults, which must be no schedules. A fault must prove its

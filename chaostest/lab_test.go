@@ -21,7 +21,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/cluster/attach"
-	"chaosctl/internal/runner/cycle"
+	"chaosctl/runner/cycle"
 	"chaosctl/test/fakelab"
 	"chaosctl/test/sshhosts"
 )

@@ -7,12 +7,12 @@ import (
 
 	chaos "chaosctl"
 	"chaosctl/internal/cli/termtext"
-	"chaosctl/internal/runner"
-	"chaosctl/internal/runner/campaign"
-	"chaosctl/internal/runner/reproducer"
 	"chaosctl/internal/sys/feature"
 	"chaosctl/metrics"
 	"chaosctl/reports"
+	"chaosctl/runner"
+	"chaosctl/runner/campaign"
+	"chaosctl/runner/reproducer"
 )
 
 // Regressions replays each reproducer in the folder that the system names under "regressions", as a subtest with the name of its file.

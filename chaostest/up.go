@@ -11,11 +11,11 @@ import (
 	"testing"
 
 	chaos "chaosctl"
-	"chaosctl/internal/runner"
-	"chaosctl/internal/runner/campaign"
 	"chaosctl/internal/sys/feature"
-	"chaosctl/internal/tools/up"
-	"chaosctl/internal/tools/up/api"
+	"chaosctl/runner"
+	"chaosctl/runner/campaign"
+	"chaosctl/runner/tools/up"
+	"chaosctl/runner/tools/up/api"
 )
 
 // testVariable names the test for which Up has started this process.

@@ -10,8 +10,8 @@ import (
 
 	"chaosctl/faults"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/runner/schedule"
 	"chaosctl/metrics/history"
+	"chaosctl/runner/schedule"
 )
 
 // onAwaitAcked calls a function instead of waiting for acknowledgements.

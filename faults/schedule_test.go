@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"chaosctl/faults"
-	"chaosctl/internal/runner/schedule"
+	"chaosctl/runner/schedule"
 )
 
 func TestParseSchedule(t *testing.T) {

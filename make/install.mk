@@ -65,5 +65,5 @@ dist: build $(NFPM) ## build archives, .deb and .rpm packages and the agent's im
 .PHONY: wheel
 wheel: NEEDS := python3 python3-venv
 wheel: deps $(PYTHON_TOOLS)/mypy ## build pytest-chaosctl, the fixture for plain pytest, in bin/dist
-	@$(PYTHON_TOOLS)/pip wheel --quiet --disable-pip-version-check --no-deps --wheel-dir $(DIST) ./internal/tools/up/python
+	@$(PYTHON_TOOLS)/pip wheel --quiet --disable-pip-version-check --no-deps --wheel-dir $(DIST) ./runner/tools/up/python
 	@ls $(DIST)/pytest_chaosctl-*.whl

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"chaosctl/internal/cli/termtext"
-	"chaosctl/internal/tools/up/api"
 	"chaosctl/metrics/evidence"
+	"chaosctl/runner/tools/up/api"
 )
 
 // Cluster is a running cluster into which a test injects faults. An error of its methods ends the test.

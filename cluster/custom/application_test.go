@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"chaosctl/cluster/custom"
-	"chaosctl/internal/runner/cycle"
+	"chaosctl/runner/cycle"
 	"chaosctl/runner/load/application"
 )
 

@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"testing"
 
-	"chaosctl/internal/runner/cycle"
+	"chaosctl/runner/cycle"
 )
 
 func TestCookiesAreLeftOutWhereTheServiceObjects(t *testing.T) {

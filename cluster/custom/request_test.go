@@ -12,7 +12,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/custom"
 	"chaosctl/cluster/system"
-	"chaosctl/internal/runner/cycle"
+	"chaosctl/runner/cycle"
 	"chaosctl/runner/load/application"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/input/secret"
-	"chaosctl/internal/runner/cycle"
 	"chaosctl/metrics/history"
+	"chaosctl/runner/cycle"
 	"chaosctl/runner/load"
 	"chaosctl/runner/load/application"
 )

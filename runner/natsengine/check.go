@@ -7,7 +7,7 @@ import (
 
 	"github.com/nats-io/nats-server/v2/server"
 
-	"chaosctl/internal/runner/fleet"
+	"chaosctl/runner/fleet"
 )
 
 // check refuses a configuration that would let strangers run programs on the workers.

@@ -10,7 +10,7 @@ import (
 	"golang.org/x/crypto/bcrypt"
 
 	"chaosctl/internal/input/textfile"
-	"chaosctl/internal/runner/fleet"
+	"chaosctl/runner/fleet"
 )
 
 const credentialKey = `(?i:password|pass|token)`

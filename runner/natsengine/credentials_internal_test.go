@@ -9,7 +9,7 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 	"golang.org/x/crypto/bcrypt"
 
-	"chaosctl/internal/runner/fleet"
+	"chaosctl/runner/fleet"
 )
 
 func readText(t *testing.T, text string) (*server.Options, error) {

@@ -18,9 +18,9 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/runner/fleet"
 	"chaosctl/internal/sys/child"
 	"chaosctl/runner/event"
+	"chaosctl/runner/fleet"
 )
 
 // Program returns the child process with the server.

@@ -12,8 +12,8 @@ import (
 	"go.uber.org/goleak"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/runner/clients"
 	"chaosctl/metrics/history"
+	"chaosctl/runner/clients"
 	"chaosctl/runner/load"
 )
 

@@ -14,7 +14,7 @@ type mutant struct {
 	beforeOpen func(db string) (afterClose func() error, err error)
 }
 
-// mutants lists all mutants. internal/tools/selftest describes their bugs and says what must catch them.
+// mutants lists all mutants. runner/tools/selftest describes their bugs and says what must catch them.
 func mutants() []mutant {
 	return []mutant{
 		// Durability

@@ -64,7 +64,7 @@ func TestClientOfUpNeedsOnlyTheStandardLibrary(t *testing.T) {
 	for _, path := range client.Deps {
 		own, isOwn := relative(path)
 		host, _, _ := strings.Cut(path, "/")
-		isSmall := packages{"internal/tools/up/api", "metrics/evidence", "internal/cli/termtext"}.has(own)
+		isSmall := packages{"runner/tools/up/api", "metrics/evidence", "internal/cli/termtext"}.has(own)
 		if strings.Contains(host, ".") || isOwn && !isSmall {
 			t.Errorf("chaostest/upclient depends on %s", path)
 		}
@@ -78,23 +78,23 @@ func TestForbiddenImports(t *testing.T) {
 		forbidden     bool
 	}{
 		{"faults", "runner", true},
-		{"internal/runner/cycle", "faults", true},
-		{"internal/runner", "cluster/etcd", true},
+		{"runner/cycle", "faults", true},
+		{"runner", "cluster/etcd", true},
 		{"faults/internal/process", "metrics", true},
 		{"metrics", "faults", true},
 		{"metrics", "metrics/check", false},
 		{"cluster", "faults", true},
 		{"cluster/sandbox", "runner", true},
 		{"runner", "server", true},
-		{"internal/runner", "reports", true},
-		{"internal/runner/new", "internal/runner/schedule", false},
-		{"internal/runner/new", "internal/runner/catalog", true},
-		{"internal/runner/cycle", "internal/cluster/sandboxlab", true},
-		{"internal/runner/cycle", "test/fakelab", true},
+		{"runner", "reports", true},
+		{"runner/new", "runner/schedule", false},
+		{"runner/new", "runner/catalog", true},
+		{"runner/cycle", "internal/cluster/sandboxlab", true},
+		{"runner/cycle", "test/fakelab", true},
 		{"faults/fault", "faults/internal/process", true},
-		{"faults/internal/new", "internal/runner/injection", true},
+		{"faults/internal/new", "runner/injection", true},
 		{"cluster/new", "cluster/system", false},
-		{"cluster/new", "internal/runner", true},
+		{"cluster/new", "runner", true},
 		{"metrics/check", "cluster", true},
 		{"reports", "cluster", true},
 		{"server/internal/httpapi", "server/internal/store", true},
@@ -108,7 +108,7 @@ func TestForbiddenImports(t *testing.T) {
 		{"server/internal/replication", "server/internal/merge", false},
 		{"server/internal/replication/transport", "server/internal/store/sqlite", true},
 		{"server/internal/memory", "server/internal/store", true},
-		{"internal/cli/chaosctl", "server", true},
+		{"cmd/cli", "server", true},
 		{"test/tinyserver", "server", true},
 		{"cmd/chaosctl", "runner", true},
 		{"internal/unlisted", "cluster", true},
@@ -122,7 +122,7 @@ func TestForbiddenImports(t *testing.T) {
 
 func TestTestsStayOnTheirSide(t *testing.T) {
 	t.Parallel()
-	if reason := objection("server", "test/freeport", true) + objection("internal/runner", "faults", true); reason != "" {
+	if reason := objection("server", "test/freeport", true) + objection("runner", "faults", true); reason != "" {
 		t.Errorf("a test may not import a helper or a higher layer: %s", reason)
 	}
 	if objection("server", "metrics", true) == "" || objection("test/e2e", "server", true) == "" {

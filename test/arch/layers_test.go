@@ -44,10 +44,10 @@ func frameworkLayers() []layer {
 	return []layer{
 		{"tests", packages{"test"}},
 		{"programs", packages{"cmd/chaosctl", root, "chaostest", "internal/cli"}},
-		{"campaigns", packages{"internal/runner/campaign", "internal/runner/catalog", "internal/tools", "runner"}},
+		{"campaigns", packages{"runner/campaign", "runner/catalog", "runner/tools", "runner"}},
 		{"reports", packages{"reports"}},
-		{"built-ins", packages{"faults", "cluster", "runner/workload", "internal/runner/workload", "internal/runner/plugin", "internal/cluster"}},
-		{"core", packages{"internal/runner"}},
+		{"built-ins", packages{"faults", "cluster", "runner/workload", "runner/workload", "runner/plugin", "internal/cluster"}},
+		{"core", packages{"runner"}},
 		{"hosts", packages{"internal/cluster/agent", "internal/cluster/attach", "internal/cluster/ssh"}},
 		{"foundation", append(interfaces(), "internal/sys", "cluster/sandbox")},
 		{"verdicts", packages{"metrics", "internal/metrics"}},
@@ -104,7 +104,7 @@ func restrictions() []restriction {
 			of:   packages{"cluster"},
 			only: publicAnd("cluster", "internal/sys", "internal/cluster/attach", "internal/cluster/guarantee"), reason: usesPublicAPI,
 		},
-		{of: packages{"internal/runner/workload", "internal/runner/plugin"}, only: publicAnd("metrics", "internal/sys"), reason: usesPublicAPI},
+		{of: packages{"runner/workload", "runner/plugin"}, only: publicAnd("metrics", "internal/sys"), reason: usesPublicAPI},
 		{of: packages{"runner/workload"}, only: publicAnd("metrics/."), reason: usesPublicAPI},
 		{
 			of: packages{"internal/cluster"}, only: publicAnd("internal/cluster", "internal/sys", "cluster/sandbox"),

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"chaosctl/internal/tools/crashcommand"
 	"chaosctl/metrics"
+	"chaosctl/runner/tools/crashcommand"
 )
 
 const commandBugExtension = ".json"

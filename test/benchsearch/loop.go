@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"chaosctl/internal/input/faultexpr"
-	"chaosctl/internal/runner/reproducer"
 	"chaosctl/metrics"
 	"chaosctl/reports"
+	"chaosctl/runner/reproducer"
 )
 
 // The demands on a reproducer.

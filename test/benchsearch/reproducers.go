@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"chaosctl/internal/runner/reproducer"
 	"chaosctl/metrics"
+	"chaosctl/runner/reproducer"
 )
 
 // bugsFolder has one reproducer for each row of docs/project/track-record.md.

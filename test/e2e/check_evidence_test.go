@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"chaosctl/internal/tools/checksystem"
+	"chaosctl/runner/tools/checksystem"
 )
 
 // failedStep runs check-system, and returns one of its steps, which must have failed.

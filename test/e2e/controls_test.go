@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"chaosctl/internal/tools/checksystem"
 	"chaosctl/metrics"
+	"chaosctl/runner/tools/checksystem"
 	"chaosctl/test/needs"
 )
 

@@ -10,7 +10,7 @@ import (
 	"chaosctl/metrics"
 )
 
-// TestBrokenServersDoNotPass runs servers with deliberate defects. The tests of internal/runner/cycle combine them with more faults.
+// TestBrokenServersDoNotPass runs servers with deliberate defects. The tests of runner/cycle combine them with more faults.
 func TestBrokenServersDoNotPass(t *testing.T) {
 	t.Parallel()
 	const (

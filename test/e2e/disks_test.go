@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"chaosctl/internal/tools/crashpoints"
 	"chaosctl/metrics"
+	"chaosctl/runner/tools/crashpoints"
 	"chaosctl/test/needs"
 )
 

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing"
 
-	"chaosctl/internal/runner/reproducer"
 	"chaosctl/metrics"
+	"chaosctl/runner/reproducer"
 	"chaosctl/test/needs"
 )
 

@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"chaosctl/internal/metrics/problem"
-	"chaosctl/internal/runner/reproducer"
 	"chaosctl/metrics"
+	"chaosctl/runner/reproducer"
 	"chaosctl/test/needs"
 )
 

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"chaosctl/internal/runner/reproducer"
-	"chaosctl/internal/tools/crashpoints"
+	"chaosctl/runner/reproducer"
+	"chaosctl/runner/tools/crashpoints"
 	"chaosctl/test/freeport"
 	"chaosctl/test/needs"
 )

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
-	"chaosctl/internal/runner/reproducer"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
+	"chaosctl/runner/reproducer"
 	"chaosctl/test/freeport"
 	"chaosctl/test/needs"
 )

@@ -63,7 +63,7 @@ func TestPytestStartsItsClusters(t *testing.T) {
 	t.Parallel()
 	env := filepath.Join(t.TempDir(), "env")
 	const install = `/usr/bin/python3 -m venv --system-site-packages "$0" && "$0/bin/pip" install --quiet "$1" pytest-xdist==3.8.0`
-	if out, err := exec.CommandContext(t.Context(), "sh", "-c", install, env, absolute(t, "../../internal/tools/up/python")).CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(t.Context(), "sh", "-c", install, env, absolute(t, "../../runner/tools/up/python")).CombinedOutput(); err != nil {
 		t.Fatalf("%v:\n%s", err, out)
 	}
 	for _, lab := range []string{"sandbox", "plain"} {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"chaosctl/internal/runner/reproducer"
+	"chaosctl/runner/reproducer"
 )
 
 func checkoutProject(t *testing.T) project {

@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"chaosctl/faults"
-	"chaosctl/internal/runner/reproducer"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
+	"chaosctl/runner/reproducer"
 	"chaosctl/test/needs"
 )
 

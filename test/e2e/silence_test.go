@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"chaosctl/internal/runner/reproducer"
+	"chaosctl/runner/reproducer"
 )
 
 // A subscriber that reads without a timeout recovers from a FIN or a reset, but waits for ever after silence.

@@ -1,0 +1,108 @@
+package campaign
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"chaosctl/runner/reproducer"
+)
+
+// fingerprint hashes what makes up the service of a plan, apart from its inputs that are no code. It needs the result of Preflight.
+func fingerprint(p *Plan) string {
+	parts := []string{p.Service.Name, p.Version, p.Definition, p.Compose, p.Upgrade.To}
+	settings := publicSettings(p)
+	for _, s := range p.Service.Settings {
+		if value, isPublic := settings[s.Name]; isPublic {
+			parts = append(parts, s.Name+"="+value)
+		}
+	}
+	return hashWithCode(p, p.Definition, parts)
+}
+
+// partFingerprints is fingerprint for each of the descriptionParts.
+func partFingerprints(p *Plan) (service, judging string) {
+	parts := splitDescription(p.Definition, publicSettings(p))
+	return hashWithCode(p, parts.service, []string{p.Version, parts.service, p.Compose, p.Upgrade.To}), hashText(p, parts.judging)
+}
+
+// publicSettings leaves out passwords, which could be guessed from a hash.
+func publicSettings(p *Plan) map[string]string {
+	settings := map[string]string{}
+	for _, s := range p.Service.Settings {
+		if !s.Secret {
+			settings[s.Name] = valueOf(p, s.Name, s.Default)
+		}
+	}
+	c := p.Campaign
+	c.Set = settings
+	credentials := c.Credentials()
+	maps.DeleteFunc(settings, func(name, _ string) bool { return credentials.InVar(name) })
+	return settings
+}
+
+// hashWithCode hashes some parts together with the images of a plan, and the code that belongs to a text of its description.
+func hashWithCode(p *Plan, description string, parts []string) string {
+	for _, pin := range p.Images {
+		parts = append(parts, pin.ID.String())
+	}
+	code := map[string]bool{}
+	for path, info := range existingInputs(p, description) {
+		if isCode(info) {
+			code[reproducer.Hash(path)] = true
+		}
+	}
+	return hashText(p, strings.Join(append(parts, slices.Sorted(maps.Keys(code))...), "\x00"))
+}
+
+// hashText gives the same hash wherever the description of a plan lies.
+func hashText(p *Plan, text string) string {
+	if p.Folder != "" {
+		text = strings.ReplaceAll(text, p.Folder, "")
+	}
+	return fmt.Sprintf("%x", sha256.Sum256([]byte(text)))
+}
+
+// maxNamedInputs keeps a reproducer small.
+const maxNamedInputs = 20
+
+// identify lets a later replay of a reproducer tell whether the service of a plan has changed.
+func identify(s *reproducer.System, p *Plan) {
+	s.Fingerprint = fingerprint(p)
+	if p.Definition != "" {
+		s.ServiceHash, s.JudgingHash = partFingerprints(p)
+	}
+	s.Inputs = nil
+	inputs := existingInputs(p, p.Definition)
+	for _, path := range slices.Sorted(maps.Keys(inputs)) {
+		relative, isBeside := strings.CutPrefix(path, p.Folder+string(os.PathSeparator))
+		if isBeside && !isCode(inputs[path]) && inputs[path].ModTime().Before(p.startedAt) && len(s.Inputs) < maxNamedInputs {
+			s.Inputs = append(s.Inputs, reproducer.Reference{Path: relative, SHA256: reproducer.Hash(path)})
+		}
+	}
+}
+
+// compareWithFailed tells the task of a replay what has changed since its reproducer was written. Each hash is optional.
+func compareWithFailed(p *Plan) {
+	s := p.replayed.failed
+	hasChanged := func(r reproducer.Reference) bool {
+		return !filepath.IsLocal(r.Path) || reproducer.Hash(filepath.Join(p.Folder, r.Path)) != r.SHA256
+	}
+	if s.Fingerprint == "" || slices.ContainsFunc(s.Inputs, hasChanged) {
+		return
+	}
+	p.Repeat.SeemsUnchanged = s.Fingerprint == fingerprint(p)
+	if p.Repeat.SeemsUnchanged || s.ServiceHash == "" || !p.Place.IsDisposable() {
+		return
+	}
+	service, judging := partFingerprints(p)
+	p.Repeat.SeemsUnchanged = service == s.ServiceHash
+	if p.Repeat.SeemsUnchanged && judging != s.JudgingHash {
+		p.Repeat.Weakening = cmp.Or(p.Repeat.Weakening, onlyJudgingChanged)
+	}
+}

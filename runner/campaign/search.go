@@ -1,0 +1,182 @@
+package campaign
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+
+	"chaosctl/cluster/lab"
+	"chaosctl/cluster/system"
+	"chaosctl/faults/fault"
+	"chaosctl/internal/input/faultexpr"
+	"chaosctl/metrics/history"
+	"chaosctl/reports"
+	"chaosctl/runner"
+	"chaosctl/runner/catalog"
+	"chaosctl/runner/load/application"
+	"chaosctl/runner/search"
+	"chaosctl/runner/tools/crashpoints"
+	"chaosctl/runner/tools/crashpoints/crashnode"
+)
+
+// isSearch reports whether neither the request nor the program has chosen schedules.
+func (q Request) isSearch(r runner.Registry) bool {
+	return len(q.Faults) == 0 && catalog.IsBuiltinMix(r.Mix)
+}
+
+// planSearch lets the search vary the settings that the user and the system have left open.
+func (q Request) planSearch(r runner.Registry, c *runner.Campaign, service system.Kind, place lab.Kind) {
+	isOwn := place.IsDisposable()
+	isLocal := isOwn && place.Machines == 0 && len(c.Hosts) == 0
+	readsRowsSingly := service.ReadsSingleKeys && hasRows(r, c.Workload) // in each poll
+	c.Search = &search.Settings{
+		Gentle:  !isOwn,
+		Elastic: isLocal && place.ScalesLocally() && q.Parallel == 0,
+		Heavy:   isOwn && q.Writes == 0 && q.Concurrency == 0 && q.Rate == 0 && !readsRowsSingly,
+		Resizes: isLocal && place.CheckNodes == nil && q.Nodes == 0 && q.Quorum == 0 && service.Defaults.Copies == 0 && len(service.Roles) == 0,
+
+		// A search with a number of cycles needs each one for its faults, unless it must learn the requests between roles.
+		Surveys:     isOwn && (len(service.Roles) > 1 || c.Definition != "" && c.Cycles == runner.MaxCycles),
+		FitsClients: q.Concurrency == 0 && q.Rate == 0,
+		FitsLimits:  !q.statesLimits(service.Defaults),
+		KeepsWrites: q.Writes != 0,
+
+		Tuning:  os.Getenv(search.TuningVariable),
+		Without: q.Without,
+		Waived:  search.Waived(r.FaultsFor(service), q.Without),
+	}
+	for _, role := range service.Roles {
+		if role.Trusted {
+			c.Search.Trusted = append(c.Search.Trusted, role.Name)
+		}
+	}
+	if isOwn && c.Reuse == 0 {
+		c.Reuse = search.MaxCycles
+	}
+	suits := func(name string) bool {
+		i := slices.Index(r.WorkloadNames(), name)
+		return i >= 0 && runner.CheckWorkload(r.Workloads[i], service, c.Settings, c.Binary, c.SetWithSecrets()) == nil
+	}
+	for _, name := range service.OtherWorkloads {
+		if q.Workload == "" && suits(name) {
+			c.Search.OtherWorkloads = append(c.Search.OtherWorkloads, name)
+		}
+	}
+	const mixed = "mixed"
+	if own := service.Defaults.Workload; q.Workload != "" || own != "" && own != mixed {
+		return
+	}
+	for _, name := range []string{mixed, mixed, mixed, mixed, mixed, "inserts", "deletes", "namespaces"} {
+		if suits(name) {
+			c.Search.Workloads = append(c.Search.Workloads, name)
+		}
+	}
+	if large := "large-values"; suits(large) {
+		c.Search.LargeWorkload = large
+	}
+}
+
+// statesLimits reports whether the user or the system has said how long a recovery may take.
+func (q Request) statesLimits(d system.Defaults) bool {
+	hasFlag := slices.Contains(q.Explicit, "max-recovery") || slices.Contains(q.Explicit, "settle-timeout")
+	return hasFlag || max(q.MaxRecovery, q.SettleTimeout, d.MaxRecovery, d.SettleLimit) > 0
+}
+
+// planTargets lists the tactics and the crash points that suit a campaign.
+func (q Request) planTargets(ctx context.Context, r runner.Registry, c runner.Campaign, service system.Kind, place lab.Kind) {
+	if c.Search.Gentle {
+		return
+	}
+	isLeftOut := func(text string) bool { return needsAny(text, q.Without) }
+	var tactics []string
+	for _, k := range r.FaultsFor(service) {
+		for _, t := range k.Tactics {
+			tactics = append(tactics, slices.DeleteFunc(search.TacticOffers(k, t), isLeftOut)...)
+		}
+	}
+	// The profile shows which links carry HTTP.
+	service.Unconfirmed = slices.DeleteFunc(slices.Clone(service.Unconfirmed), func(c system.Capability) bool { return c == system.HTTPBetweenNodes })
+	c.Search.Tactics, _ = r.Supported(ctx, slices.Compact(slices.Sorted(slices.Values(tactics))), c.Settings, service, place) // offers reports the reasons
+
+	mayHaveOneNode := c.Nodes == 1 || len(service.Roles) == 0 && !service.Sharded && !slices.Contains(q.Explicit, "nodes")
+	if suitsCrashPoints(r, c, service) && mayHaveOneNode && crashpoints.CheckDisk(service, place.Host) == nil {
+		c.Search.CrashPoints, _ = r.Supported(ctx, slices.DeleteFunc(crashpoints.Faults(), isLeftOut), c.Settings, service, place)
+	}
+}
+
+// suitsCrashPoints leaves out an application of several nodes, whose invariants may need them all.
+func suitsCrashPoints(r runner.Registry, c runner.Campaign, service system.Kind) bool {
+	if c.Workload != application.Workload {
+		return hasRows(r, c.Workload)
+	}
+	settings, _ := runner.SystemSettings(service, c.SetWithSecrets()) // the plan reports mistakes
+	server := service.Open(system.Options{Program: c.Binary, Settings: settings})
+	return c.Nodes == 1 && crashnode.Suits(server, history.Applications)
+}
+
+func hasRows(r runner.Registry, workload string) bool {
+	i := slices.Index(r.WorkloadNames(), workload)
+	return i >= 0 && r.Workloads[i].Family == history.Rows
+}
+
+// offers returns the variants of all faults and actions that suit a campaign, and why whole kinds are left out.
+func offers(ctx context.Context, r runner.Registry, c runner.Campaign, service system.Kind, place lab.Kind) (texts []string, leftOut error) {
+	kinds := r.FaultsFor(service)
+	seen := map[string]bool{}
+	for _, k := range kinds {
+		if slices.Contains(c.Search.Without, k.Spec.Name) || search.NeedsProfile(k) {
+			continue
+		}
+		variants := slices.DeleteFunc(search.Offers(k), func(text string) bool {
+			f, err := fault.Parse(kinds, text)
+			isRepeated := err == nil && seen[f.String()]
+			seen[f.String()] = true
+			return isRepeated || needsAny(text, c.Search.Without)
+		})
+		supported, reason := r.Supported(ctx, variants, c.Settings, service, place)
+		needsPeers := slices.Contains(k.Spec.Needs.Lab, lab.Links) || slices.Contains(k.Spec.Needs.Lab, lab.Connections)
+		switch {
+		case c.Nodes == 1 && needsPeers:
+			continue
+		case len(supported) > 0:
+		case c.Nodes == 1: // by default, it may hit a peer
+			supported, _ = r.Supported(ctx, []string{k.Spec.Name + "(node=0)"}, c.Settings, service, place)
+			if _, needsNodes := errors.AsType[*fault.ParameterError](reason); needsNodes {
+				reason = fmt.Errorf("%s needs more than one node", k.Spec.Name)
+			}
+		case c.Search.Resizes:
+			supported, _ = r.Supported(ctx, []string{fmt.Sprintf("%s with(nodes=%d)", k.Spec.Name, search.LargeCluster)}, c.Settings, service, place)
+		}
+		texts = append(texts, supported...)
+		hasTactic := slices.ContainsFunc(c.Search.Tactics, func(text string) bool { return faultexpr.Read(text).Kind == k.Spec.Name })
+		if len(supported) == 0 && !hasTactic {
+			leftOut = errors.Join(leftOut, reason)
+		}
+	}
+	return texts, leftOut
+}
+
+// replaySearch returns the settings that repeat a generated cycle after those before it on its cluster.
+func (p *Plan) replaySearch(cycle int) (runner.Campaign, error) {
+	c, texts := p.Campaign, map[int]string{}
+	c.Search, c.First, c.For, c.FailFast = &search.Settings{}, cycle, runner.MaxFor, false
+	for r, err := range reports.Records(p.Dir) {
+		if err != nil {
+			break // after SIGKILL, the last line may be incomplete
+		}
+		if texts[r.Cycle] = r.FaultSpec; r.Cycle == cycle && len(r.PrecededBy) > 0 {
+			c.First = r.PrecededBy[0].Cycle
+		}
+	}
+	for number := c.First; number <= cycle; number++ {
+		if texts[number] == "" {
+			return c, inputError("--cycle: the search has no record of cycle %d", number)
+		}
+		c.Search.Replayed = append(c.Search.Replayed, texts[number])
+	}
+	c.Cycles, c.Drawn = len(c.Search.Replayed), drawnIn(p.Dir, "", c.First, cycle)
+	c.Reuse = max(c.Reuse, c.Cycles) // the try of a reproducer has its own number
+	return c, nil
+}

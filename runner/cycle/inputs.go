@@ -1,0 +1,100 @@
+package cycle
+
+import (
+	"encoding/json"
+	"time"
+
+	"chaosctl/cluster"
+	"chaosctl/cluster/lab"
+	"chaosctl/cluster/system"
+	"chaosctl/internal/input/secret"
+	"chaosctl/internal/metrics/profile"
+	"chaosctl/internal/sys/callhook"
+	"chaosctl/internal/sys/child"
+	"chaosctl/metrics"
+	"chaosctl/metrics/check"
+	"chaosctl/metrics/history"
+	"chaosctl/runner/event"
+	"chaosctl/runner/load"
+	"chaosctl/runner/schedule"
+)
+
+// Inputs holds all that a cycle depends on. Between the cycles of a Runner, its caller replaces only the Try.
+type Inputs struct {
+	Service
+	Host
+	Series
+	Try
+}
+
+// Service is the system under test, and the rules by which it is judged.
+type Service struct {
+	System               system.Kind
+	Server               cluster.Server // the adapter of System
+	Program, NextProgram string         // as in fault.Setup
+	Checkout             string         // as in history.History
+	Checkers             []check.Checker
+	Known                []metrics.KnownFailure
+}
+
+// Host says where the nodes run, and where the events and the files of a cycle go.
+type Host struct {
+	Place lab.Kind
+	Lab   lab.Lab
+	// Disk is history.ModelDisk or history.DriveDisk if power cuts must use that one, wherever the host has it.
+	Disk string
+	// Control restricts the hooks on the calls of the nodes.
+	Control callhook.Control
+	// WatchStalls is usage.WatchStalls, or nil if the lab runs no processes.
+	WatchStalls func(elapsed func() time.Duration) (stop func() []history.Stall)
+
+	WorkDir string // holds the nodes' data during a cycle
+	// LogDir returns the folder that keeps the nodes' logs of a cycle that did not pass.
+	LogDir func(cycle int) string
+	// DataDir returns the folder that keeps the nodes' data of a failed cycle. It may be nil.
+	DataDir         func(cycle int) string
+	KeepsSecretData bool // also if the redactor has secrets
+	// Redactor removes secrets from histories and kept logs. It may be nil.
+	Redactor *secret.Redactor
+
+	Emit func(event.Event)
+	Heal *child.HealSignal // ends active faults before their time; may be nil
+}
+
+// Series says how the cycles of a runner follow each other, and what they repeat of an earlier run.
+type Series struct {
+	Campaign string // its id
+	// Reuse is the highest number of cycles on one cluster. Above 1, Continues must report whether a cycle follows the given one.
+	Reuse     int
+	Continues func(cycle int) bool
+	// Replayed are the attempts that ran on one cluster in an earlier run, and that run again.
+	Replayed []history.Attempt
+	// Drawn holds, by WindowID, the parameters that faults drew in an earlier run.
+	Drawn map[string]map[string]string
+}
+
+// Try says what one cycle does.
+type Try struct {
+	Schedule schedule.Schedule
+	Settings Settings
+	Workload load.Kind
+	Policy   Policy
+	// Later has the other schedules that may follow on the same cluster.
+	Later []schedule.Schedule
+
+	// Observes says which profile of the service the cycle records.
+	Observes profile.Subject
+	// MostClients bounds the load with which a survey measures how many clients the service can take; 0 leaves that out.
+	MostClients int
+	// FitsLimits lets a survey wait longer for the workers, because the limits of the later cycles follow from that wait.
+	FitsLimits bool
+	// Baselines are those of profile.Survey, if the campaign has them.
+	Baselines json.RawMessage
+
+	// Deadline is the time after which Policy.EndsEarly begins no further round; zero for none.
+	Deadline time.Time
+	// LoadLimit is the time after which a chain begins no further round; 0 for none. It needs a Deadline.
+	LoadLimit time.Duration
+
+	experiment *Experiment // adds its stages to those of the schedule; may be nil
+}

@@ -1,0 +1,120 @@
+package cycle
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"chaosctl/internal/metrics/profile"
+	"chaosctl/internal/sys/wait"
+	"chaosctl/runner/clients"
+	"chaosctl/runner/profiler"
+	"chaosctl/runner/schedule"
+)
+
+const (
+	// namedRuns is how often a survey runs each operation. A workload without names mixes its operations, and gets drawnRuns.
+	namedRuns = 3
+	drawnRuns = 8
+	// lingerTime lets the requests pass that a node sends just after its response.
+	lingerTime = 30 * time.Millisecond
+	// timerTime is long enough to see the requests that a timer with a period of one second sends, as for an outbox.
+	timerTime = 1100 * time.Millisecond
+	// maxQueueing is the delay that the clients may cause each other. It leaves most of the default timeout to faults and other clusters.
+	maxQueueing = 500 * time.Millisecond
+)
+
+// surveyor measures a service without faults, before the load of a cycle.
+type surveyor struct {
+	plan     *plan
+	rec      *recorder
+	load     *loadDriver
+	work     *workChecker
+	profile  *profileRecorder
+	database *databaseObserver
+
+	pace workPace
+}
+
+func (s *surveyor) run(ctx context.Context, bursts *clients.Bursts) {
+	defer clients.Direct{Load: s.load.clients}.HoldProbes()()
+	if !bursts.Rest(ctx) {
+		return
+	}
+	names := s.load.workload.Operations
+	runs := namedRuns
+	if len(names) == 0 {
+		names = []string{schedule.AnyOperation}
+		runs = drawnRuns
+	}
+	survey := &s.profile.survey
+	survey.Baselines = s.database.survey(ctx)
+	var periods []profiler.Period
+	var slowest time.Duration
+	for _, name := range names {
+		period := profiler.Period{Runs: runs, Began: s.profile.mark()}
+		latency := medianLatency(ctx, bursts, name, runs)
+		wait.Sleep(ctx, lingerTime)
+		period.Responded = s.profile.mark()
+		responded := s.rec.elapsed()
+		if s.work.awaitJudged(ctx) {
+			s.pace.addAlone(runs, s.work.lag)
+		}
+		s.database.awaitWork(ctx, name)
+		period.Ended = s.profile.mark()
+		periods = append(periods, period)
+		survey.Operations = append(survey.Operations, profile.Operation{
+			Name: name, LatencyMS: latency.Milliseconds(), WorkMS: (s.rec.elapsed() - responded).Milliseconds(),
+		})
+		slowest = max(slowest, latency)
+	}
+	whole := profiler.Period{Runs: runs, Began: periods[0].Began, Responded: periods[0].Began}
+	if whole.Began != nil { // otherwise no requests are observed
+		wait.Sleep(ctx, timerTime)
+		whole.Ended = s.profile.mark()
+	}
+	survey.Clients = s.capacity(ctx, slowest)
+	s.measureWork(ctx)
+	survey.LagMS = s.pace.fixed.Milliseconds()
+	survey.WorkUS = s.pace.perChange.Microseconds()
+	for i, period := range periods { // only now, because the names of requests get more general with each one
+		survey.Operations[i].Requests = s.profile.causedIn(period)
+	}
+	survey.Deferred = slices.DeleteFunc(s.profile.causedIn(whole), survey.HasCause)
+}
+
+// medianLatency runs an operation several times. The first run may be slow, because its client must log in or a cache is empty.
+func medianLatency(ctx context.Context, bursts *clients.Bursts, name string, runs int) time.Duration {
+	latencies := make([]time.Duration, runs)
+	for i := range latencies {
+		op, _ := bursts.SendAlone(ctx, name, nil)
+		latencies[i] = op.Returned - op.Invoked
+	}
+	slices.Sort(latencies)
+	return latencies[runs/2]
+}
+
+// capacity returns the number of clients that do not delay each other by more than maxQueueing. It doubles them until they do.
+//
+// Suppose that one worker needs 220 ms for an order. Of two orders at once, the second one waits 220 ms. Of four, the last one waits
+// 660 ms, which is too long. So the service gets two clients.
+func (s *surveyor) capacity(ctx context.Context, latency time.Duration) int {
+	served := min(1, s.plan.MostClients)
+	for served < s.plan.MostClients && ctx.Err() == nil {
+		more := min(2*served, s.plan.MostClients)
+		if !s.workersCanTake(ctx, more) || !s.serves(ctx, more, latency) {
+			break
+		}
+		served = more
+	}
+	return served
+}
+
+// serves gives some clients a second try if they were slow, because the new ones among them have had to log in.
+func (s *surveyor) serves(ctx context.Context, clients int, latency time.Duration) bool {
+	longest, isServed := s.sendTogether(ctx, clients)
+	if isServed && longest-latency > maxQueueing {
+		longest, isServed = s.sendTogether(ctx, clients)
+	}
+	return isServed && longest-latency <= maxQueueing
+}

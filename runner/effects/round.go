@@ -1,0 +1,253 @@
+package effects
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"chaosctl/internal/sys/sqlstate"
+	"chaosctl/metrics/history"
+	"chaosctl/runner/load/application"
+	"chaosctl/runner/schedule"
+)
+
+// maxRetries allows for a retry that meets a connection which the fault has broken.
+const maxRetries = 2
+
+// Round is a round whose fault is about to begin.
+type Round struct {
+	*Observer
+
+	before *sqlstate.Sample
+	began  time.Duration
+}
+
+// Begin waits for the work of the earlier operations. It returns nil if the round cannot be observed.
+func (o *Observer) Begin(ctx context.Context, operation string) *Round {
+	isKnown := o.Baselines[operation] != nil
+	if operation == schedule.AnyOperation {
+		isKnown = len(o.Baselines) > 0
+	}
+	if o.Problem != "" || o.IsSpent || !isKnown {
+		o.giveUp()
+		return nil
+	}
+	if !o.isWarm {
+		o.sendAll(ctx)
+	}
+	before, err := o.awaitEarlierWork(ctx)
+	if err != nil {
+		o.giveUp()
+		return nil
+	}
+	return &Round{Observer: o, before: before, began: o.Elapsed()}
+}
+
+// Context returns the context for the operations of the round, which can then be retried.
+func (r *Round) Context(ctx context.Context) context.Context {
+	return application.WithStepObserver(ctx, func() {})
+}
+
+// End compares the database after the fault of a window has ended.
+func (r *Round) End(ctx context.Context, window string) {
+	r.settled = nil
+	e, err := r.compare(r.Context(ctx))
+	if err != nil {
+		r.giveUp()
+		return
+	}
+	r.result.Compared++
+	if e.Kind() != "" {
+		e.Window = window
+		r.result.Effects = append(r.result.Effects, e)
+	}
+}
+
+func (r *Round) compare(ctx context.Context) (history.Effect, error) {
+	attempts, _, err := r.attemptsSince(r.began)
+	all := r.comparisons(attempts)
+	if err != nil || len(all) == 0 {
+		return history.Effect{}, errUndecided
+	}
+	for i := range all {
+		all[i].isDoubtful = r.doubtAbout(attempts)
+	}
+	c, e, err := r.awaitEffect(ctx, all, r.quietAfter(all[0].subject, attempts))
+	switch {
+	case err != nil:
+		return e, err
+	case e.Kind() == history.HalfDone:
+		e, err = r.retry(ctx, c, e)
+	default:
+		e, err = r.awaitRepair(ctx, all, e)
+	}
+	if err != nil || e.Kind() == "" {
+		return e, err
+	}
+	e.Ended = r.Elapsed()
+	r.owed = append(r.owed, r.Baselines[e.Operation].Late...)
+	return r.confirm(ctx, attempts, e)
+}
+
+// doubtAbout returns comparison.isDoubtful. Only the tables of workers can get the work of an earlier round.
+func (r *Round) doubtAbout(attempts []attempt) func(sqlstate.Object) bool {
+	isRecent := time.Since(r.disturbed) < r.limit()
+	owed := r.owed
+	return func(table sqlstate.Object) bool {
+		isLate := slices.ContainsFunc(attempts, func(a attempt) bool { return slices.Contains(r.Baselines[a.ID].Late, table) })
+		mayBeOwed := isRecent || slices.Contains(owed, table)
+		return isLate && mayBeOwed
+	}
+}
+
+func (r *Round) quietAfter(subject attempt, attempts []attempt) time.Duration {
+	if r.mayWorkLater(attempts...) {
+		return r.Quiet
+	}
+	if subject.isAcknowledged() {
+		return minQuiet
+	}
+	return min(r.Quiet, minQuiet)
+}
+
+// awaitEffect ends early only if everything is done. Nothing may be the state before a worker begins.
+func (r *Round) awaitEffect(ctx context.Context, all []comparison, quiet time.Duration) (comparison, history.Effect, error) {
+	w, err := r.watch(ctx, quietFor(quiet), func(w watch) bool {
+		found := changesBetween(r.before, w.last)
+		_, e := firstDifference(all, found)
+		return e.Kind() == "" && len(e.Places(history.PartMissing)) == 0
+	})
+	if err != nil {
+		return comparison{}, history.Effect{}, err
+	}
+	r.settleAt(w.last)
+	c, e := firstDifference(all, changesBetween(r.before, w.last))
+	return c, e, nil
+}
+
+func (o *Observer) settleAt(s *sqlstate.Sample) {
+	o.settled = s
+	o.settledAt = o.Elapsed()
+}
+
+// awaitRepair gives the service its time to mend a difference. It also waits for a job that is still in its table, because a worker
+// that has lost its claim may do that job again.
+func (r *Round) awaitRepair(ctx context.Context, all []comparison, first history.Effect) (history.Effect, error) {
+	open := func(s *sqlstate.Sample) string {
+		found := changesBetween(r.before, s)
+		c, e := firstDifference(all, found)
+		if e.Kind() != "" {
+			return describe(e)
+		}
+		if waiting := c.waitingRows(found); len(waiting) > 0 && r.mayWorkLater(c.subject) {
+			return c.subject.ID + " waits in " + waiting[0]
+		}
+		return ""
+	}
+	if open(r.settled) == "" {
+		return first, nil
+	}
+	if err := r.awaitEnd(ctx, all[0].subject, open); err != nil {
+		return first, err
+	}
+	_, e := firstDifference(all, changesBetween(r.before, r.settled))
+	return e, nil
+}
+
+// awaitEnd watches the database until a function names no open difference, or the service has had its time. It leaves a difference to
+// the invariants if they see one too, because they would wait for the same time again.
+func (r *Round) awaitEnd(ctx context.Context, subject attempt, open func(*sqlstate.Sample) string) error {
+	if !r.InvariantsHold(ctx) {
+		return errUndecided
+	}
+	w, err := r.watch(ctx, lasting(r.patienceFor(subject, open(r.settled))), func(w watch) bool { return open(w.last) == "" })
+	if err != nil {
+		return err
+	}
+	r.settleAt(w.last)
+	name := open(w.last)
+	if name == "" {
+		r.repairs = true
+		return nil
+	}
+	for table, moments := range w.moments {
+		if len(moments) > maxMoments {
+			r.leaveOut(history.LeftOut{Place: history.Place{Table: table.Table}})
+		}
+	}
+	r.lasting = withKey(r.lasting, name)
+	return nil
+}
+
+// patienceFor spends the whole limit only where it can change the result. A correct service always gets it, because none of its
+// differences lasts. One that has left a difference for that long, and has no worker to mend it, gets a second for the next.
+func (r *Round) patienceFor(subject attempt, difference string) time.Duration {
+	switch {
+	case r.lasting[difference] && !r.IsGuaranteed:
+		return 0
+	case len(r.lasting) == 0, r.IsGuaranteed, r.HasWorkers, r.repairs, r.mayWorkLater(subject):
+		return r.limit()
+	}
+	return min(timerTime, r.Patience)
+}
+
+func withKey(set map[string]bool, key string) map[string]bool {
+	if set == nil {
+		set = map[string]bool{}
+	}
+	set[key] = true
+	return set
+}
+
+// retry lets the same user try again after an error that has left a part. It returns the effect without parts if that has mended it.
+func (r *Round) retry(ctx context.Context, c comparison, e history.Effect) (history.Effect, error) {
+	name := c.subject.ID
+	if r.spoiling[name] || !r.InvariantsHold(ctx) {
+		return e, errUndecided
+	}
+	began := r.Elapsed()
+	again := c
+	for range maxRetries {
+		again.subject = newAttempt(r.Retry(ctx, c.subject.Operation))
+		if !again.subject.IsServerError() {
+			break
+		}
+	}
+	open := func(s *sqlstate.Sample) string {
+		found := changesBetween(r.before, s)
+		if again.effect(found).Kind() == "" || again.isWholeTwice(c, found) {
+			return ""
+		}
+		return describe(e) + " then " + describe(again.effect(found))
+	}
+	w, err := r.watch(ctx, quietFor(r.quietAfter(again.subject, []attempt{again.subject})), func(w watch) bool {
+		return again.subject.isAcknowledged() && open(w.last) == ""
+	})
+	if err != nil {
+		return e, err
+	}
+	r.settleAt(w.last)
+	if r.HasInvariants && !slices.Contains(r.Retried, name) && !r.InvariantsHold(ctx) { // they may rely on a single attempt
+		r.result.SpoiledFrom = began
+		r.spoiling = withKey(r.spoiling, name)
+		r.IsSpent = true
+		return e, errUndecided
+	}
+	if open(r.settled) != "" {
+		if err := r.awaitEnd(ctx, c.subject, open); err != nil {
+			return e, err
+		}
+	}
+	e.Retry = history.RetryFailed
+	if again.subject.isAcknowledged() {
+		e.Retry = history.RetryOK
+		last := again.effect(changesBetween(r.before, r.settled))
+		if len(last.Places(history.PartMissing, history.PartBegun)) == 0 {
+			e.Surplus = last.Places(history.PartTwice)
+		}
+	}
+	if open(r.settled) == "" {
+		e.Parts = nil
+	}
+	return e, nil
+}

@@ -1,0 +1,180 @@
+package runner
+
+import (
+	"encoding/json"
+	"time"
+
+	"chaosctl/internal/metrics/profile"
+	"chaosctl/internal/sys/each"
+	"chaosctl/metrics"
+	"chaosctl/metrics/history"
+	"chaosctl/runner/search"
+)
+
+// searchSource gives each shard the generated schedules of one cluster, until the deadline or the planned number of cycles.
+type searchSource struct {
+	plan      *Plan
+	numbers   *numbering
+	limit     *timeLimit
+	isElastic bool
+	isLocal   bool // its shards can get a sequel
+
+	generator  *search.Generator
+	isStored   map[int]bool // the later cycles that an earlier run of the campaign has finished
+	open       map[int]openCycle
+	hasRecord  bool
+	number     int  // of the next generated cycle; 0 before the first
+	owesSequel bool // so the next numbers are reserved
+
+	baselines json.RawMessage // of the survey
+}
+
+// openCycle has no record yet.
+type openCycle struct {
+	search.Cycle
+	spec string // as in its record
+}
+
+func newSearchSource(p *Plan, numbers *numbering, limit *timeLimit, isLocal bool) *searchSource {
+	settings := *p.Search
+	settings.Elastic = settings.Elastic && isLocal
+	workload, _ := p.Registry.workload(p.Workload) // the planning has found it
+	return &searchSource{
+		plan: p, numbers: numbers, limit: limit, isElastic: settings.Elastic, isLocal: isLocal,
+		isStored: map[int]bool{}, open: map[int]openCycle{},
+		generator: search.New(search.Config{
+			Settings: settings, Seed: uint64(p.Seed), For: p.For, Cycles: p.Cycles,
+			Nodes: p.Nodes, Quorum: p.Quorum, Roles: p.Service.Roles,
+			Writes: p.Writes, Concurrency: p.Concurrency, IsApplication: workload.Family == history.Applications,
+			IsRestless: p.Rate > 0 || workload.Family == history.Drivers,
+			Guarantees: p.Guarantees, MaxRecovery: p.MaxRecovery, Known: p.Known,
+			Kinds: p.Registry.Faults, Offers: p.Schedules,
+		}),
+	}
+}
+
+func (s *searchSource) next() *try {
+	// Other clusters would fill the host before the first profile has added its targets.
+	isMeasuring := s.isElastic && len(s.open) > 0 && !s.hasRecord && !s.generator.HasUrgent()
+	if s.limit.isOver() || isMeasuring || s.owesSequel {
+		return nil
+	}
+	free := s.findFreeNumbers()
+	if free == 0 {
+		return nil
+	}
+	if replayed := s.plan.Search.Replayed; len(replayed) > 0 {
+		rest := replayed[(s.number-s.plan.First)%len(replayed):]
+		return &try{Shard: s.shardOf(rest[:min(free, len(rest))])}
+	}
+	cycles := s.generator.Next(time.Until(s.limit.deadline), free)
+	if len(cycles) == 0 {
+		return nil
+	}
+	shard := s.shardOf(each.Map(cycles, func(c search.Cycle) string { return c.Schedule }))
+	shard.generatedCycles = s.begin(shard.First, cycles)
+	mayContinue := s.isLocal && free > 1 && s.plan.Reuse > 1
+	if cycles[0].Observes == profile.Operations && mayContinue {
+		s.awaitSequel(&shard, cycles[0])
+	}
+	return &try{Shard: shard}
+}
+
+// begin gives some cycles their numbers, and awaits their records.
+func (s *searchSource) begin(first int, cycles []search.Cycle) generatedCycles {
+	numbered := generatedCycles{Generated: map[int]string{}, Limits: map[int]time.Duration{}, Baselines: s.baselines}
+	for i, c := range cycles {
+		number := first + i
+		numbered.Generated[number] = c.Schedule
+		s.open[number] = openCycle{c, s.plan.parseGenerated(c.Schedule).String()}
+		if c.Limit > 0 {
+			numbered.Limits[number] = c.Limit
+		}
+		switch c.Observes {
+		case profile.StepsAndLinks:
+			numbered.Profiled = append(numbered.Profiled, number)
+		case profile.Functions:
+			numbered.Covered = append(numbered.Covered, number)
+		case profile.Operations:
+			numbered.Surveyed = append(numbered.Surveyed, number)
+		}
+	}
+	return numbered
+}
+
+// awaitSequel lets the cluster of a survey go on with the cycles that follow from it.
+func (s *searchSource) awaitSequel(shard *Shard, survey search.Cycle) {
+	shard.Last++
+	shard.Generated[shard.Last] = survey.Schedule
+	s.number++
+	shard.AwaitsSequel = true
+	shard.Foreseen = s.generator.Foresee()
+	for _, text := range shard.Foreseen {
+		shard.Janitors = append(shard.Janitors, s.plan.parseGenerated(text).Janitors()...)
+	}
+	shard.Janitors = shard.neededJanitors(shard.First)
+	second := shard.Last
+	s.owesSequel = true
+	shard.sequel = newSequel(func() generatedCycles {
+		s.owesSequel = false
+		s.number = second
+		cycles := s.generator.Continue(survey, time.Until(s.limit.deadline), min(s.findFreeNumbers(), s.plan.Reuse-1))
+		s.number = second + max(1, len(cycles))
+		return s.begin(second, cycles)
+	})
+}
+
+// findFreeNumbers moves on to the next cycle without a record, and returns how many of them a cluster can get from there.
+func (s *searchSource) findFreeNumbers() (count int) {
+	s.number = max(s.number, s.numbers.takeRest())
+	for s.isStored[s.number] {
+		s.number++
+	}
+	most := min(s.plan.First+s.plan.Cycles-s.number, max(search.MaxCycles, len(s.plan.Search.Replayed)))
+	for count < most && !s.isStored[s.number+count] {
+		count++
+	}
+	return count
+}
+
+func (s *searchSource) shardOf(schedules []string) Shard {
+	shard := s.plan.shard(0, s.number).withGenerated("", schedules)
+	shard.Until = s.limit.deadline
+	s.number += len(schedules)
+	return shard
+}
+
+// add gives a new record its targets. It also gets the records of an earlier run: those of a resumed campaign, and the late results of
+// its workers.
+func (s *searchSource) add(r *metrics.Record) {
+	if r.Profile != nil && r.Profile.Survey != nil && r.Profile.Survey.Baselines != nil {
+		s.baselines = r.Profile.Survey.Baselines
+		r.Profile.Survey.Baselines = nil
+	}
+	if r.Cycle >= s.number {
+		s.isStored[r.Cycle] = true
+	}
+	c, isOpen := s.open[r.Cycle]
+	delete(s.open, r.Cycle)
+	s.hasRecord = s.hasRecord || isOpen
+	if !isOpen || c.spec != r.FaultSpec {
+		s.generator.Recall(*r)
+		if isOpen {
+			c.Cancel()
+		}
+		return
+	}
+	r.Targets = profile.Targets{Tried: s.generator.Learn(c.Cycle, *r)}
+	if !r.Interrupted { // --resume drops such a record
+		r.Targets.Seen = s.generator.TakeNewTargets()
+	}
+}
+
+func (s *searchSource) report(facts *metrics.CampaignInfo) {
+	if s.plan.Search.Replayed == nil {
+		facts.Offered = s.plan.Faults
+		facts.Without = s.plan.Search.Without
+		facts.Trusted = s.plan.Search.Trusted
+		facts.Waived = s.plan.Search.Waived
+	}
+}
