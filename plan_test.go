@@ -10,9 +10,9 @@ import (
 
 	chaos "chaosctl"
 	"chaosctl/cluster"
-	"chaosctl/cluster/custom"
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
+	"chaosctl/describe"
 	"chaosctl/faults/fault"
 	"chaosctl/metrics"
 	"chaosctl/runner/event"
@@ -85,8 +85,8 @@ func exampleStore(t *testing.T) string {
 		t.Fatal(err)
 	}
 	path := filepath.Join(t.TempDir(), "store.yaml")
-	text, err := custom.Example{
-		Protocol: custom.HTTP, File: path, Name: "store", Port: 8080, HasHealth: true,
+	text, err := describe.Example{
+		Protocol: describe.HTTP, File: path, Name: "store", Port: 8080, HasHealth: true,
 		Command: executable + " example-store {{.Address}} {{.Dir}} {{.Peers}}",
 	}.Text()
 	if err := errors.Join(err, os.WriteFile(path, []byte(text), 0o600)); err != nil {

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
-	"chaosctl/cluster/internal/database"
+	"chaosctl/cluster/systems/database"
 	"chaosctl/internal/sys/procs"
 )
 

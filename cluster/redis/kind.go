@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"chaosctl/cluster"
-	"chaosctl/cluster/internal/database"
 	"chaosctl/cluster/system"
+	"chaosctl/cluster/systems/database"
 	"chaosctl/metrics/history"
 )
 

@@ -13,7 +13,7 @@ import (
 	"github.com/urfave/cli/v2"
 	"golang.org/x/term"
 
-	"chaosctl/cluster/custom"
+	"chaosctl/describe"
 	"chaosctl/internal/cluster/examplestore"
 )
 
@@ -56,7 +56,7 @@ func (env Env) initDefinition(c *cli.Context) error {
 	if c.IsSet(flagPlugin) {
 		return env.initPlugin(c)
 	}
-	e := custom.Example{Protocol: c.String(flagFrom), File: defaultDefinition, Command: c.String(flagCommand), Port: c.Int(flagPort)}
+	e := describe.Example{Protocol: c.String(flagFrom), File: defaultDefinition, Command: c.String(flagCommand), Port: c.Int(flagPort)}
 	if c.Args().Present() {
 		e.File = c.Args().First()
 	}
@@ -68,9 +68,9 @@ func (env Env) initDefinition(c *cli.Context) error {
 	if strings.ContainsAny(e.Protocol, "./") {
 		return env.initFromCompose(c, e)
 	}
-	if e.Protocol != custom.HTTP && e.Protocol != custom.Commands && e.Protocol != custom.Client {
+	if e.Protocol != describe.HTTP && e.Protocol != describe.Commands && e.Protocol != describe.Client {
 		return usageError("--%s: %q must be %s, %s or %s, or the path of a Compose file",
-			flagFrom, e.Protocol, custom.HTTP, custom.Commands, custom.Client)
+			flagFrom, e.Protocol, describe.HTTP, describe.Commands, describe.Client)
 	}
 	e.Name = strings.TrimSuffix(filepath.Base(e.File), filepath.Ext(e.File))
 	if e.Command == "" {
@@ -84,7 +84,7 @@ func (env Env) initDefinition(c *cli.Context) error {
 		return err
 	}
 	written := e.File + ". Change it"
-	if e.Protocol == custom.Client {
+	if e.Protocol == describe.Client {
 		path, program := e.ClientProgram()
 		if err := writeNew(path, program); err != nil {
 			_ = os.Remove(e.File) // it is new, and useless without its client
@@ -109,7 +109,7 @@ func writeNew(path, text string) error {
 }
 
 // askAbout asks the user about the service.
-func (env Env) askAbout(e *custom.Example) error {
+func (env Env) askAbout(e *describe.Example) error {
 	terminal, ok := env.Stdin.(*os.File)
 	if !ok || !term.IsTerminal(int(terminal.Fd())) {
 		return usageError("give --%s http, command or client: questions need a terminal", flagFrom)
@@ -122,7 +122,7 @@ func (env Env) askAbout(e *custom.Example) error {
 		}
 		return byDefault
 	}
-	e.Protocol = ask("How do clients use your service: http, command, or client for a client library in Python?", custom.HTTP)
+	e.Protocol = ask("How do clients use your service: http, command, or client for a client library in Python?", describe.HTTP)
 	e.Command = ask("Which command starts a node? {{.Address}}, {{.Dir}} and {{.Peers}} stand for its host and port, its data folder and the other nodes", "an example store")
 	if e.Command == "an example store" {
 		e.Command = ""

@@ -5,12 +5,12 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/cluster/custom"
+	"chaosctl/describe"
 	"chaosctl/internal/sys/joined"
 )
 
 // initFromCompose also writes the description of a file with refused keys, because the user resolves those there.
-func (env Env) initFromCompose(c *cli.Context, e custom.Example) error {
+func (env Env) initFromCompose(c *cli.Context, e describe.Example) error {
 	if c.IsSet(flagCommand) {
 		return usageError("--%s: the Compose file has the commands of its services", flagCommand)
 	}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/cluster/custom"
+	"chaosctl/describe"
 	"chaosctl/internal/cluster/guarantee"
 	"chaosctl/reports"
 	"chaosctl/runner/campaign"
@@ -29,7 +29,7 @@ EXAMPLES
 		},
 		Action: func(c *cli.Context) error {
 			if c.Bool(flagSchema) {
-				_, err := c.App.Writer.Write(custom.Schema())
+				_, err := c.App.Writer.Write(describe.Schema())
 				return outputError(err)
 			}
 			return outputError(env.printSystems(c.String(flagOutput)))

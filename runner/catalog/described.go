@@ -6,9 +6,9 @@ import (
 	"path/filepath"
 	"slices"
 
-	"chaosctl/cluster/custom"
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
+	"chaosctl/describe"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/cluster/attachlab"
 	"chaosctl/internal/input/textfile"
@@ -38,7 +38,7 @@ func ReadKnownFiles(paths []string) (all []system.KnownFailure, err error) {
 		if err != nil {
 			return nil, inField("known", err)
 		}
-		entries, err := custom.ParseKnown(text)
+		entries, err := describe.ParseKnown(text)
 		if err != nil {
 			return nil, inField("known", inFile(path, err))
 		}
@@ -51,7 +51,7 @@ func readDescription(path string) (text, folder string, err error) {
 	if path, err = userpath.Expand(path); err != nil {
 		return "", "", err
 	}
-	if text, err = textfile.Read(path, custom.MaxFileSize); err != nil {
+	if text, err = textfile.Read(path, describe.MaxFileSize); err != nil {
 		return "", "", err
 	}
 	folder, err = filepath.Abs(filepath.Dir(path))
@@ -60,10 +60,10 @@ func readDescription(path string) (text, folder string, err error) {
 
 // withDescribed returns a registry with the system and the faults that the files of a campaign describe.
 func withDescribed(r runner.Registry, c runner.Campaign) (runner.Registry, error) {
-	var d *custom.Definition
+	var d *describe.Definition
 	if c.Definition != "" {
 		var err error
-		if d, err = custom.ParseWith(c.Definition, c.Folder, custom.Inputs{Set: c.Set, Services: c.Compose, NeedsNoWorkload: c.NeedsNoWorkload}); err != nil {
+		if d, err = describe.ParseWith(c.Definition, c.Folder, describe.Inputs{Set: c.Set, Services: c.Compose, NeedsNoWorkload: c.NeedsNoWorkload}); err != nil {
 			return r, inField("system", err)
 		}
 		if d, err = d.WithImages(c.ImageFolders()).With(c.SetWithSecrets()); err != nil {
@@ -89,7 +89,7 @@ func withDescribed(r runner.Registry, c runner.Campaign) (runner.Registry, error
 		if err != nil {
 			return r, inField("system", err)
 		}
-		kinds, err := custom.ParseFaults(file.Text, file.Folder, d, service.Port, r.TakenFaultNames())
+		kinds, err := describe.ParseFaults(file.Text, file.Folder, d, service.Port, r.TakenFaultNames())
 		if err != nil {
 			return r, inField("fault-file", inFile(file.Name, err))
 		}
@@ -109,7 +109,7 @@ func inField(flag string, err error) error {
 
 // LocateDefault names the place of a key under defaults in the description of a campaign, if it has that key.
 func LocateDefault(s runner.Selection, key string) (place string, ok bool) {
-	d, err := custom.ParseWith(s.Definition, s.Folder, custom.Inputs{Services: s.Compose})
+	d, err := describe.ParseWith(s.Definition, s.Folder, describe.Inputs{Services: s.Compose})
 	if err != nil {
 		return "", false
 	}
@@ -119,11 +119,11 @@ func LocateDefault(s runner.Selection, key string) (place string, ok bool) {
 
 // Warnings returns the parts of a campaign's description and fault files that have no effect, or a surprising one.
 func Warnings(c runner.Campaign) (all []error) {
-	for _, warning := range append(custom.Warnings(c.Definition), custom.PathWarnings(c.Definition, c.Folder, c.Set)...) {
+	for _, warning := range append(describe.Warnings(c.Definition), describe.PathWarnings(c.Definition, c.Folder, c.Set)...) {
 		all = append(all, fmt.Errorf("the description: %w", warning))
 	}
 	for _, file := range c.FaultFiles {
-		for _, warning := range append(custom.Warnings(file.Text), custom.PathWarnings(file.Text, file.Folder, c.Set)...) {
+		for _, warning := range append(describe.Warnings(file.Text), describe.PathWarnings(file.Text, file.Folder, c.Set)...) {
 			all = append(all, inFile(file.Name, warning))
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"chaosctl/cluster/custom"
+	"chaosctl/describe"
 	"chaosctl/internal/cluster/attach"
 	"chaosctl/internal/cluster/attachlab"
 	"chaosctl/runner"
@@ -35,7 +35,7 @@ func attachedService(c runner.Campaign) *attach.Service {
 	if !strings.Contains(c.Definition, "attach") { // most campaigns need not parse it again
 		return nil
 	}
-	d, err := custom.Parse(c.Definition, c.Folder)
+	d, err := describe.Parse(c.Definition, c.Folder)
 	if err == nil {
 		d, err = d.With(c.Set)
 	}

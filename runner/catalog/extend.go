@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"chaosctl/cluster/custom"
 	"chaosctl/cluster/system"
+	"chaosctl/describe"
 	"chaosctl/internal/sys/joined"
 	"chaosctl/runner"
 )
@@ -58,7 +58,7 @@ func selectSystem(nameOrFile string, set map[string]string, needsNoWorkload bool
 	if needsNoWorkload {
 		text = asDescription(nameOrFile, text)
 	}
-	d, err := custom.ParseWith(text, folder, custom.Inputs{Set: set, NeedsNoWorkload: needsNoWorkload})
+	d, err := describe.ParseWith(text, folder, describe.Inputs{Set: set, NeedsNoWorkload: needsNoWorkload})
 	if err != nil {
 		return runner.Selection{}, inFile(nameOrFile, err)
 	}
@@ -71,7 +71,7 @@ func VarsOf(nameOrFile string, set map[string]string) (names []string, isDescrib
 	if err != nil || s.Definition == "" {
 		return nil, false
 	}
-	d, err := custom.ParseWith(s.Definition, s.Folder, custom.Inputs{Set: set, Services: s.Compose})
+	d, err := describe.ParseWith(s.Definition, s.Folder, describe.Inputs{Set: set, Services: s.Compose})
 	if err != nil {
 		return nil, false
 	}

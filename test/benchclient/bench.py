@@ -37,7 +37,7 @@ def rate(clients: list[Any], seconds: float) -> float:
 
 
 def loop(folder: Path, addresses: str, counts: list[int], seconds: float) -> None:
-    sys.path.insert(0, str(ROOT / "cluster/custom/internal/client"))
+    sys.path.insert(0, str(ROOT / "describe/internal/client"))
     import chaos_client
 
     client = runpy.run_path(str(next(folder.glob("*client.py"))))["Client"]

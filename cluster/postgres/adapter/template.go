@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"chaosctl/cluster/internal/database"
 	"chaosctl/cluster/postgres"
+	"chaosctl/cluster/systems/database"
 )
 
 // setup creates the tables and removes databases that no node needs, so that less has to be copied.

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"unicode"
 
-	"chaosctl/cluster/custom"
+	"chaosctl/describe"
 	"chaosctl/metrics"
 	"chaosctl/reports/internal/known"
 )
@@ -28,7 +28,7 @@ func TestPrintedEntriesAreReadBack(t *testing.T) {
 		if slices.ContainsFunc(lines, func(line string) bool { return len(line) > 100 || strings.ContainsFunc(line, unicode.IsControl) }) {
 			t.Fatalf("a terminal cannot show %q", file)
 		}
-		got, err := custom.ParseKnown(file)
+		got, err := describe.ParseKnown(file)
 		if err != nil || len(got) != 2 || got[0].Signature != text || !slices.Equal(got[0].Faults, k.Faults) {
 			t.Fatalf("%s\nreads as %q, want %q: %v", file, got, text, err)
 		}
@@ -48,7 +48,7 @@ func TestEntryOfAChainAdvisesToMinimize(t *testing.T) {
 func TestWrappedEntryCanBePasted(t *testing.T) {
 	k := metrics.KnownFailure{Signature: `invariant: "orders", and also the users, are all kept`, Faults: []string{"power_cut"}}
 	lines := known.Wrap(known.Entries([]metrics.Failure{{Entries: []metrics.KnownFailure{k}}}))
-	got, err := custom.ParseKnown(strings.Join(lines, "\n"))
+	got, err := describe.ParseKnown(strings.Join(lines, "\n"))
 	isWide := func(line string) bool { return len(line) > 80 }
 	if err != nil || len(got) != 1 || got[0].Signature != string(k.Signature) || !slices.Equal(got[0].Faults, k.Faults) || slices.ContainsFunc(lines, isWide) {
 		t.Errorf("%q reads as %+v: %v", lines, got, err)

@@ -11,7 +11,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"chaosctl/cluster/custom"
+	"chaosctl/describe"
 	"chaosctl/internal/cluster/examplestore"
 	"chaosctl/internal/sys/child"
 	"chaosctl/metrics"
@@ -44,8 +44,8 @@ func TestMain(m *testing.M) {
 func newTask(t *testing.T, change func(definition string) string) checksystem.Task {
 	t.Helper()
 	needs.Namespaces(t)
-	text, err := custom.Example{
-		Protocol: custom.HTTP, File: "x.yaml", Name: "x", Port: 8080, HasHealth: true,
+	text, err := describe.Example{
+		Protocol: describe.HTTP, File: "x.yaml", Name: "x", Port: 8080, HasHealth: true,
 		Command: os.Args[0] + " " + storeCommand + " {{.Address}} {{.Dir}} {{.Peers}}",
 	}.Text()
 	if err != nil {

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"chaosctl/cluster/custom"
 	"chaosctl/cluster/system"
+	"chaosctl/describe"
 	"chaosctl/internal/cluster/guarantee"
 )
 
@@ -21,8 +21,8 @@ const (
 // keyTypes returns the type of each key of a description by its path, such as roles.NAME.count. Keys that several sections share
 // appear only under the first one, and those of a request not at all.
 func keyTypes() map[string]string {
-	w := keyWalker{types: map[string]string{}, seen: map[reflect.Type]bool{reflect.TypeFor[custom.Operation](): true}}
-	w.walk("", reflect.TypeFor[custom.Definition]())
+	w := keyWalker{types: map[string]string{}, seen: map[reflect.Type]bool{reflect.TypeFor[describe.Operation](): true}}
+	w.walk("", reflect.TypeFor[describe.Definition]())
 
 	// The decoder takes the words of --guarantees, most of which have no field.
 	for _, word := range guarantee.Words() {
@@ -78,7 +78,7 @@ func typeName(t reflect.Type) string {
 	switch {
 	case t == reflect.TypeFor[time.Duration]():
 		return "duration"
-	case t == reflect.TypeFor[[]custom.Operation]():
+	case t == reflect.TypeFor[[]describe.Operation]():
 		return "request or list"
 	case t.Name() == "nameList":
 		return "string or list"
@@ -109,6 +109,6 @@ func typeName(t reflect.Type) string {
 
 // isRequest reports whether a struct has the keys of a request, perhaps among others.
 func isRequest(t reflect.Type) bool {
-	request := reflect.TypeFor[custom.Operation]()
+	request := reflect.TypeFor[describe.Operation]()
 	return t == request || slices.ContainsFunc(reflect.VisibleFields(t), func(f reflect.StructField) bool { return f.Anonymous && f.Type == request })
 }

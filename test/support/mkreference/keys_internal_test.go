@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"chaosctl/cluster/custom"
+	"chaosctl/describe"
 )
 
 func TestEveryKeyHasOneText(t *testing.T) {
@@ -50,6 +50,6 @@ func isUnknownKey(path string) bool {
 		}
 		text = "{" + key + ": " + text + "}"
 	}
-	_, err := custom.Parse(text, ".")
+	_, err := describe.Parse(text, ".")
 	return strings.Contains(fmt.Sprint(err), "unknown key")
 }

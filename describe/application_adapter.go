@@ -1,0 +1,194 @@
+package describe
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"sync/atomic"
+
+	"chaosctl/cluster"
+	"chaosctl/describe/internal/expand"
+	"chaosctl/describe/internal/jq"
+	"chaosctl/describe/internal/login"
+	"chaosctl/describe/internal/request"
+	"chaosctl/internal/sys/each"
+	"chaosctl/runner/load"
+	"chaosctl/runner/load/application"
+)
+
+// applicationAdapter performs the operations of an application.
+type applicationAdapter struct {
+	*session
+
+	attempts *atomic.Int64 // each may explain a page of a list
+}
+
+var _ application.Server = (*adapter)(nil)
+
+// Limits of stored responses, in bytes.
+const (
+	maxStoredResponse = 16 << 10 // of an operation
+	maxShownResponse  = 2 << 10  // of an invariant
+)
+
+// Operations implements application.Server.
+func (a applicationAdapter) Operations() []application.Operation {
+	return each.Map(slices.Sorted(maps.Keys(a.requests.operations)), func(name string) application.Operation {
+		return a.requests.operations[name].Operation
+	})
+}
+
+// progress is the state of an operation, which its retries continue. Its maps are replaced and never changed, so copies stay valid.
+type progress struct {
+	seen       sighting
+	step       int               // the next one to send
+	value      string            // {{.Value}}
+	drawn      map[string]string // the results of the templates under values
+	saved      map[string]any
+	hasChanged bool          // a step that changes something has succeeded
+	owner      *login.Client // that began it
+	fork       *login.Client // its session at the first failure; nil before
+}
+
+// addTo returns the variables of a node with those of the operation.
+func (p *progress) addTo(v expand.Variables) expand.Variables {
+	v = v.WithSaved(nil) // for maps of its own
+	v.Key = p.seen.Key
+	v.Value = p.value
+	for name, text := range p.drawn {
+		v.Values[name] = text
+		delete(v.Saved, name)
+	}
+	return v.WithSaved(p.saved)
+}
+
+// save adds values from a response.
+func (p *progress) save(found map[string]any) {
+	saved := map[string]any{}
+	maps.Copy(saved, p.saved)
+	maps.Copy(saved, found)
+	p.saved = saved
+	p.seen.Values = map[string]json.RawMessage{}
+	for name, text := range p.drawn {
+		p.seen.Values[name] = jq.AsJSON(text)
+	}
+	for name, value := range saved { // unlike the output of a template, they have a type
+		p.seen.Values[name] = jq.Encode(value)
+	}
+}
+
+// Perform implements application.Server. A retry continues at the step that has failed, with the values and cookies so far.
+func (a applicationAdapter) Perform(ctx context.Context, n cluster.NodeConfig, c application.Call, sent func()) load.Result {
+	a.attempts.Add(1)
+	o := a.requests.operations[c.Name]
+	client, release := a.state.pool().Lease(load.ClientOf(ctx))
+	defer release()
+	if c.HasNewSession && len(a.requests.login) > 0 {
+		client = client.LoggedOut()
+	}
+	p := a.ledger.resume(c)
+	if p == nil {
+		var err error
+		p, err = a.beginOperation(n, c, client)
+		if err != nil {
+			return load.Result{WriteResult: cluster.WriteResult{Outcome: cluster.Refused, Err: err}}
+		}
+	}
+	result := a.performSteps(ctx, n, c, p, sent)
+	data := string(jq.AsJSON(a.redactor.LearnedText(p.seen.String())))
+	isUnknown := result.Outcome == cluster.Unknown
+	mayBeRetried := o.Retries > 0 && (isUnknown || p.fork != nil) || application.StepObserver(ctx) != nil
+	if mayBeRetried && result.Outcome != cluster.Acknowledged {
+		p.fork = cmp.Or(p.fork, client.Fork(n.Index))
+		p.seen.Attempts = append(slices.Clip(p.seen.Attempts), p.seen.Steps[p.step])
+		a.ledger.suspend(c, p, isUnknown && !o.isRecognizable(p.step))
+	}
+	result.Data = data
+	return result
+}
+
+// isRecognizable reports whether a service can tell the repetition of a step from a new operation, or need not.
+func (o operationRequests) isRecognizable(step int) bool {
+	r := o.steps[step]
+	return r.IsRead() || r.Uses("Key", "Value") || usesValues(r, o.valueNames())
+}
+
+// beginOperation expands the values of an operation.
+func (a applicationAdapter) beginOperation(n cluster.NodeConfig, c application.Call, client *login.Client) (*progress, error) {
+	templates := a.requests.operations[c.Name].values
+	p := &progress{seen: sighting{Name: c.Name, Key: c.Key}, value: fmt.Sprintf("%016x", c.Seed), drawn: map[string]string{}, owner: client}
+	for i, name := range slices.Sorted(maps.Keys(templates)) {
+		v := p.addTo(a.variables(n)).WithClient(client.Number())
+		v.Seed = seedOf(c, maxNamed+i)
+		value, err := templates[name].Expand(v)
+		if err != nil {
+			return nil, err
+		}
+		p.drawn[name] = value
+	}
+	p.save(nil)
+	return p, nil
+}
+
+// performSteps sends the remaining steps until one fails.
+func (a applicationAdapter) performSteps(ctx context.Context, n cluster.NodeConfig, c application.Call, p *progress, sent func()) (result load.Result) {
+	o := a.requests.operations[c.Name]
+	var entry *ledgerEntry
+	var reached []int
+	// An invariant may see the effect of a step before its response, so the entry must show it first.
+	announce := func(v expand.Variables) {
+		p.seen.setStep(p.step, o.steps[p.step], v)
+		if entry == nil {
+			entry = a.ledger.begin(p.seen)
+		}
+		a.ledger.update(entry, p)
+		reached = append(reached, v.Node)
+	}
+	from := sender{session: a.session, client: cmp.Or(p.fork, p.owner), beforeSend: announce}
+	for ; p.step < len(o.steps); p.step++ {
+		step := o.steps[p.step]
+		v := p.addTo(a.variables(n))
+		v.Seed = seedOf(c, p.step)
+		got := from.do(ctx, step, request.Call{Variables: v, Timeout: a.timeout, Sent: sent})
+		if len(p.seen.Steps) == p.step { // the login has failed
+			announce(v.WithClient(from.client.Number()))
+		}
+		p.save(got.Saved)
+		p.seen.addResponse(got)
+		result = load.Result{WriteResult: got.Result, IsListed: got.IsListed()}
+		if result.Outcome == cluster.Refused && p.hasChanged {
+			result.WriteResult = partlyDone(got.Result, p.step+1)
+		}
+		if !got.IsOK() {
+			break
+		}
+		p.hasChanged = p.hasChanged || !step.IsRead() && !o.IsRead
+		if between := application.StepObserver(ctx); between != nil && p.step+1 < len(o.steps) {
+			between()
+		}
+	}
+	a.ledger.update(entry, p)
+	a.ledger.end(entry, p.seen, result.Outcome)
+	if result.Outcome == cluster.Acknowledged && !slices.Contains(reached, n.Index) {
+		load.AnsweredBy(ctx, reached[len(reached)-1])
+	}
+	return result
+}
+
+// seedOf returns the seed for a step or a value of an operation. It stays odd, and so is never 0.
+func seedOf(c application.Call, index int) uint64 { return c.Seed + 2*uint64(index) }
+
+// partlyDone returns the outcome of an operation whose step was refused after earlier ones have had their effect.
+func partlyDone(refusal cluster.WriteResult, step int) cluster.WriteResult {
+	return cluster.WriteResult{
+		Outcome: cluster.Unknown, Code: refusal.Code, Mismatch: refusal.Code != 0 && !refusal.NotLeader,
+		Err: fmt.Errorf("step %d was refused: %w", step, failureOf(refusal)),
+	}
+}
+
+func failureOf(r cluster.WriteResult) error {
+	return cmp.Or(r.Err, fmt.Errorf("status %d: %s", r.Code, r.Body))
+}

@@ -1,0 +1,92 @@
+package describe
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"chaosctl/cluster"
+	"chaosctl/describe/internal/request"
+	"chaosctl/internal/input/clip"
+	"chaosctl/metrics/history"
+)
+
+// testDriver is a test that a team already has, such as a k6 script.
+type testDriver struct {
+	Operation
+
+	When string `yaml:"when"`
+}
+
+// hasOnlyDrivers reports whether chaosctl has no load of its own to send.
+func (d *Definition) hasOnlyDrivers() bool {
+	return d.Drivers != nil && d.Operations == nil && d.Write == nil && d.Client == nil && d.Queue == nil
+}
+
+func checkDrivers(d *Definition, s *service, m *mistakes) {
+	for name, r := range s.requests.drivers {
+		checkVerdictName(m, r.Path(), name)
+		checkWhen(m, r.Path(), r.when)
+		if d.Invariants[name] != nil {
+			m.add(r.Path(), "an invariant has this name: choose another one, such as %s_driver", name)
+		}
+		m.addFindings(request.CheckTemplates(r.Request, exampleClientVariables(s)))
+	}
+	for _, i := range s.requests.invariants {
+		if d.hasOnlyDrivers() && usesLists(i.Condition()) {
+			m.add(i.Path(), "chaosctl does not see the requests of drivers, so $acked, $refused and $unknown are empty: add operations")
+		}
+	}
+}
+
+// driverRunner runs the drivers of a description.
+type driverRunner struct{ *session }
+
+// Drivers implements application.DriverRunner.
+func (d driverRunner) Drivers() (all []history.Driver) {
+	for _, name := range slices.Sorted(maps.Keys(d.requests.drivers)) {
+		r := d.requests.drivers[name]
+		usesOneNode := r.Uses("Address", "Host") && r.Spec().At == "" && !r.Uses("Nodes", "Hosts", "Roles", "Peers", "PeerHosts")
+		all = append(all, history.Driver{Name: name, Always: r.when == always, Eventually: r.when == eventually, UsesOneNode: usesOneNode})
+	}
+	return all
+}
+
+// RunDriver implements application.DriverRunner.
+func (d driverRunner) RunDriver(ctx context.Context, n cluster.NodeConfig, name string) history.DriverRun {
+	r := d.requests.drivers[name].Request
+	began := time.Now()
+	got := d.ask(ctx, r, n)
+	if got.IsOK() {
+		return history.DriverRun{Passed: true}
+	}
+	run := history.DriverRun{Detail: endOf(d.redactor.Text(got.Text))}
+	isCommand := r.Spec().Command != ""
+	switch err := got.Result.Err; {
+	case got.Rejection != nil:
+		run.Error = r.Condition() + " is not true"
+	case !isCommand:
+		run.Error = failureOf(got.Result).Error()
+	case err == nil:
+		run.Error = fmt.Sprint("exit status ", got.Code)
+	case !got.WasSent():
+		run.Problem = "it did not start: " + err.Error()
+	case time.Since(began) >= r.Timeout():
+		run.Problem = fmt.Sprintf("it did not finish within %v (%s.timeout)", r.Timeout(), r.Path())
+	default:
+		run.Error = err.Error()
+	}
+	return run
+}
+
+var colorCode = regexp.MustCompile("\x1b\\[[0-9;]*[A-Za-z]")
+
+// endOf returns the end of a driver's output. Test tools say last why they fail.
+func endOf(output string) string {
+	output = strings.TrimSpace(colorCode.ReplaceAllString(output, ""))
+	return clip.Tail(output, maxShownResponse)
+}
