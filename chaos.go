@@ -16,10 +16,10 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
+	"chaosctl/cluster/process/child"
 	"chaosctl/cluster/system"
 	"chaosctl/cmd/cli"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/child"
 	"chaosctl/metrics/check"
 	"chaosctl/runner"
 	"chaosctl/runner/campaign"

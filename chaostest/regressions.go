@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	chaos "chaosctl"
+	"chaosctl/cluster/lab/feature"
 	"chaosctl/internal/cli/termtext"
-	"chaosctl/internal/sys/feature"
 	"chaosctl/metrics"
 	"chaosctl/reports"
 	"chaosctl/runner"

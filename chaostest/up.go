@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	chaos "chaosctl"
-	"chaosctl/internal/sys/feature"
+	"chaosctl/cluster/lab/feature"
 	"chaosctl/runner"
 	"chaosctl/runner/campaign"
 	"chaosctl/runner/tools/up"

@@ -16,8 +16,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"chaosctl/cluster/process/lifecycle"
 	"chaosctl/internal/sys/cgroup"
-	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/internal/sys/procs"
 	"chaosctl/internal/sys/wait"
 )

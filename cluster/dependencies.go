@@ -1,6 +1,6 @@
 package cluster
 
-import "chaosctl/internal/sys/lifecycle"
+import "chaosctl/cluster/process/lifecycle"
 
 // Dependent is a Server with nodes that cannot start without others.
 type Dependent interface {

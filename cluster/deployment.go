@@ -5,7 +5,7 @@ import (
 	"os/exec"
 	"sync/atomic"
 
-	"chaosctl/internal/sys/lifecycle"
+	"chaosctl/cluster/process/lifecycle"
 )
 
 // deployment runs the jobs again around the start of one upgraded node. A nil deployment does nothing.

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"sync"
 
+	"chaosctl/cluster/process/lifecycle"
 	"chaosctl/internal/input/message"
-	"chaosctl/internal/sys/lifecycle"
 )
 
 // job runs once per deployment. It is the Server of a Node that is never ready. Cluster.Nodes omits that node, so no

@@ -11,8 +11,8 @@ import (
 	"sync/atomic"
 	"syscall"
 
+	"chaosctl/cluster/process/lifecycle"
 	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/internal/sys/nodelog"
 	"chaosctl/internal/sys/wait"
 )

@@ -4,7 +4,7 @@ import (
 	"context"
 	"os/exec"
 
-	"chaosctl/internal/sys/lifecycle"
+	"chaosctl/cluster/process/lifecycle"
 )
 
 // Runtime runs the processes of nodes.

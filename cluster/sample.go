@@ -10,7 +10,7 @@ import (
 	"github.com/shirou/gopsutil/v3/process"
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/usage"
+	"chaosctl/cluster/process/usage"
 )
 
 // Sample is the resource usage of a node, summed over its living processes.

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/sys/lifecycle"
+	"chaosctl/cluster/process/lifecycle"
 )
 
 // TestEarlyExitUnderOnFailure has a node exit while the job that it prefers to wait for is still running.

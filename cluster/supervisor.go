@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"chaosctl/internal/sys/lifecycle"
+	"chaosctl/cluster/process/lifecycle"
 	"chaosctl/internal/sys/wait"
 )
 

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/sys/lifecycle"
+	"chaosctl/cluster/process/lifecycle"
 )
 
 // scripted is a node and its runtime. Its script counts its runs in $n, and is ready once it calls serve.

@@ -14,8 +14,8 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/system"
+	"chaosctl/cluster/systems/examplestore"
 	"chaosctl/describe"
-	"chaosctl/internal/cluster/examplestore"
 	"chaosctl/test/systemtest"
 )
 

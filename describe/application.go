@@ -9,10 +9,10 @@ import (
 
 	"github.com/goccy/go-yaml/ast"
 
+	"chaosctl/cluster/system/guarantee"
 	"chaosctl/describe/internal/expand"
 	"chaosctl/describe/internal/request"
 	"chaosctl/describe/internal/suggest"
-	"chaosctl/internal/cluster/guarantee"
 	"chaosctl/metrics/check"
 	"chaosctl/metrics/history"
 )

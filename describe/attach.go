@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"chaosctl/internal/cluster/attach"
+	"chaosctl/cluster/hosts/attach"
 	"chaosctl/internal/input/userpath"
 )
 

@@ -13,8 +13,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/hosts/attach"
 	"chaosctl/describe/internal/request"
-	"chaosctl/internal/cluster/attach"
 	"chaosctl/internal/sys/wait"
 )
 

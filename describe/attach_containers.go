@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"strings"
 
+	"chaosctl/cluster/hosts/attach"
 	"chaosctl/describe/internal/expand"
-	"chaosctl/internal/cluster/attach"
 	"chaosctl/internal/sys/each"
 )
 

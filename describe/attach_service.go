@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/cluster/hosts/attach"
 	"chaosctl/describe/internal/expand"
-	"chaosctl/internal/cluster/attach"
 )
 
 // attachedService expands the templates under attach, and adds their mistakes.

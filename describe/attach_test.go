@@ -16,9 +16,9 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/hosts/attach"
 	"chaosctl/cluster/system"
 	"chaosctl/describe"
-	"chaosctl/internal/cluster/attach"
 	"chaosctl/internal/sys/each"
 )
 

@@ -4,9 +4,9 @@ import (
 	"errors"
 	"slices"
 
+	"chaosctl/cluster/process/image"
 	"chaosctl/describe/internal/expand"
 	"chaosctl/describe/internal/request"
-	"chaosctl/internal/sys/image"
 )
 
 // exampleDir is the folder of the node with which templates are tried.

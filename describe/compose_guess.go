@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/cluster/process/container"
 	"chaosctl/describe/internal/compose"
-	"chaosctl/internal/sys/container"
 )
 
 // criterion is a property that speaks for a service in a guess.

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/cluster/process/container"
 	"chaosctl/describe/internal/compose"
 	"chaosctl/describe/internal/suggest"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/container"
 	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 )

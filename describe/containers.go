@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/process/container"
 	"chaosctl/describe/internal/request"
-	"chaosctl/internal/sys/container"
 	"chaosctl/internal/sys/procs"
 )
 

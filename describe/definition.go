@@ -7,14 +7,14 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/cluster/hosts/attach"
+	"chaosctl/cluster/process/container"
 	"chaosctl/cluster/system"
+	"chaosctl/cluster/system/guarantee"
 	"chaosctl/describe/internal/request"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/cluster/attach"
-	"chaosctl/internal/cluster/guarantee"
 	"chaosctl/internal/input/reserved"
 	"chaosctl/internal/input/secret"
-	"chaosctl/internal/sys/container"
 	"chaosctl/metrics/history"
 )
 

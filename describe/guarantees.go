@@ -9,8 +9,8 @@ import (
 
 	"github.com/goccy/go-yaml/ast"
 
+	"chaosctl/cluster/system/guarantee"
 	"chaosctl/describe/internal/suggest"
-	"chaosctl/internal/cluster/guarantee"
 	"chaosctl/metrics/history"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/system"
+	"chaosctl/cluster/system/guarantee"
 	"chaosctl/describe"
-	"chaosctl/internal/cluster/guarantee"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 )

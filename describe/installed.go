@@ -14,9 +14,9 @@ import (
 	"strings"
 
 	"chaosctl/cluster/lab"
-	"chaosctl/cluster/postgres"
 	"chaosctl/cluster/system"
 	"chaosctl/cluster/systems/database"
+	"chaosctl/cluster/systems/postgres"
 	"chaosctl/internal/sys/each"
 )
 

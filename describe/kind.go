@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/hosts/attach"
 	"chaosctl/cluster/system"
+	"chaosctl/cluster/system/guarantee"
 	"chaosctl/describe/internal/expand"
-	"chaosctl/internal/cluster/attach"
-	"chaosctl/internal/cluster/guarantee"
 	"chaosctl/internal/input/secret"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load/application"

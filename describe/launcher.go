@@ -12,9 +12,9 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/cluster/process/container"
 	"chaosctl/describe/internal/expand"
 	"chaosctl/internal/input/textfile"
-	"chaosctl/internal/sys/container"
 )
 
 // launcher builds the commands of nodes, steps and clients. It is immutable.

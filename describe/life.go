@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/process/container"
 	"chaosctl/describe/internal/expand"
-	"chaosctl/internal/sys/container"
 	"chaosctl/internal/sys/filetree"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"

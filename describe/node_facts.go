@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/sys/container"
+	"chaosctl/cluster/process/container"
 )
 
 // nodeFacts tells labs and cycles what they must know about each node.

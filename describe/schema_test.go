@@ -10,9 +10,9 @@ import (
 	"github.com/goccy/go-yaml"
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
+	"chaosctl/cluster/system/guarantee"
 	"chaosctl/describe"
 	"chaosctl/describe/internal/request"
-	"chaosctl/internal/cluster/guarantee"
 )
 
 // schemaKeys returns the paths of all keys that a schema allows, without the contents of free objects.

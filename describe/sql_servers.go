@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/sqlstate"
 	"chaosctl/cluster/systems/database"
-	"chaosctl/internal/sys/sqlstate"
 	"chaosctl/internal/sys/userenv"
 )
 

@@ -10,9 +10,9 @@ import (
 	"slices"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/process/container"
+	"chaosctl/cluster/process/lifecycle"
 	"chaosctl/describe/internal/compose"
-	"chaosctl/internal/sys/container"
-	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/metrics/history"
 )
 

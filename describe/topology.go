@@ -11,9 +11,9 @@ import (
 	"strconv"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/process/container"
 	"chaosctl/describe/internal/expand"
 	"chaosctl/describe/internal/request"
-	"chaosctl/internal/sys/container"
 	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 )

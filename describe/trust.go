@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/cluster/process/container"
 	"chaosctl/describe/internal/compose"
 	"chaosctl/describe/internal/expand"
 	"chaosctl/describe/internal/script"
-	"chaosctl/internal/sys/container"
 )
 
 // The names of programs and images.

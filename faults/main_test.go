@@ -6,10 +6,10 @@ import (
 
 	"go.uber.org/goleak"
 
+	"chaosctl/cluster/disk/simdisk"
+	"chaosctl/cluster/hook/tracer"
+	"chaosctl/cluster/process/child"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/child"
-	"chaosctl/internal/sys/simdisk"
-	"chaosctl/internal/sys/tracer"
 )
 
 // TestMain runs the test binary as a node if nodeEnv is set, and as the helper programs of faults.

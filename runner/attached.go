@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/hosts/attach"
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/cluster/attach"
 	"chaosctl/runner/schedule"
 )
 

@@ -7,10 +7,10 @@ import (
 	"path/filepath"
 	"time"
 
-	"chaosctl/internal/cluster/agent"
-	"chaosctl/internal/cluster/attach"
+	"chaosctl/cluster/hosts/agent"
+	"chaosctl/cluster/hosts/attach"
+	"chaosctl/cluster/process/image"
 	"chaosctl/internal/input/secret"
-	"chaosctl/internal/sys/image"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/cycle"

@@ -6,8 +6,8 @@ import (
 	"io"
 	"slices"
 
+	"chaosctl/cluster/process/image"
 	"chaosctl/cluster/system"
-	"chaosctl/internal/sys/image"
 	"chaosctl/internal/sys/subid"
 )
 

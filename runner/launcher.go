@@ -10,10 +10,10 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
+	"chaosctl/cluster/process/child"
+	"chaosctl/cluster/process/image"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/child"
 	"chaosctl/internal/sys/gcpace"
-	"chaosctl/internal/sys/image"
 	"chaosctl/internal/sys/portguard"
 	"chaosctl/metrics"
 	"chaosctl/runner/cycle"

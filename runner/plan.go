@@ -10,9 +10,9 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
+	"chaosctl/cluster/process/usage"
 	"chaosctl/cluster/system"
 	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/usage"
 	"chaosctl/metrics/check"
 	"chaosctl/runner/cycle"
 	"chaosctl/runner/schedule"

@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 
 	"chaosctl/cluster/lab"
+	"chaosctl/cluster/lab/feature"
 	"chaosctl/cluster/system"
-	"chaosctl/internal/sys/feature"
 )
 
 // BinaryError reports that the server under test cannot be run.

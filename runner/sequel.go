@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"chaosctl/internal/sys/child"
+	"chaosctl/cluster/process/child"
 	"chaosctl/runner/cycle"
 )
 

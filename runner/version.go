@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/process/child"
 	"chaosctl/cluster/sandbox"
-	"chaosctl/internal/sys/child"
 	"chaosctl/runner/event"
 )
 

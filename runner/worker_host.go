@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/sys/child"
+	"chaosctl/cluster/process/child"
 	"chaosctl/internal/sys/subid"
 	"chaosctl/runner/event"
 )

@@ -12,7 +12,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/cluster/attach"
+	"chaosctl/cluster/hosts/attach"
 	"chaosctl/internal/sys/each"
 	"chaosctl/reports"
 	"chaosctl/runner/campaign"

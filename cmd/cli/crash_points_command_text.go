@@ -7,8 +7,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"chaosctl/cluster/hook/confine"
 	"chaosctl/internal/cli/termtext"
-	"chaosctl/internal/sys/confine"
 	"chaosctl/metrics"
 	"chaosctl/reports"
 	"chaosctl/runner/tools/crashcommand"

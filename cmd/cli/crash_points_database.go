@@ -10,8 +10,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/sys/feature"
-	"chaosctl/internal/sys/sqlstate"
+	"chaosctl/cluster/lab/feature"
+	"chaosctl/cluster/sqlstate"
 	"chaosctl/runner/campaign"
 	"chaosctl/runner/event"
 	"chaosctl/runner/tools/crashcommand"

@@ -6,8 +6,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"chaosctl/cluster/system/guarantee"
 	"chaosctl/internal/cli/appdoc"
-	"chaosctl/internal/cluster/guarantee"
 	"chaosctl/internal/sys/buildinfo"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/jepsen"

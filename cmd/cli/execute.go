@@ -12,9 +12,9 @@ import (
 
 	"golang.org/x/term"
 
-	"chaosctl/internal/sys/child"
+	"chaosctl/cluster/lab/feature"
+	"chaosctl/cluster/process/child"
 	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/feature"
 	"chaosctl/runner"
 	"chaosctl/runner/campaign"
 	"chaosctl/runner/tools/crashcommand"

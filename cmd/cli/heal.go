@@ -7,10 +7,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"chaosctl/cluster/hosts/attach"
+	"chaosctl/cluster/labs/attachlab"
+	"chaosctl/cluster/labs/hostlab"
 	"chaosctl/internal/cli/termtext"
-	"chaosctl/internal/cluster/attach"
-	"chaosctl/internal/cluster/attachlab"
-	"chaosctl/internal/cluster/hostlab"
 	"chaosctl/runner/campaign"
 	"chaosctl/runner/catalog"
 )

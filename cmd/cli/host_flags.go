@@ -5,7 +5,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/cluster/agent"
+	"chaosctl/cluster/hosts/agent"
 	"chaosctl/runner/campaign"
 )
 

@@ -13,8 +13,8 @@ import (
 	"github.com/urfave/cli/v2"
 	"golang.org/x/term"
 
+	"chaosctl/cluster/systems/examplestore"
 	"chaosctl/describe"
-	"chaosctl/internal/cluster/examplestore"
 )
 
 const (

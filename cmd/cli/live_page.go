@@ -12,7 +12,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/sys/child"
+	"chaosctl/cluster/process/child"
 	"chaosctl/reports/live"
 	"chaosctl/reports/site"
 	"chaosctl/runner/event"

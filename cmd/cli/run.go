@@ -8,7 +8,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/cluster/attach"
+	"chaosctl/cluster/hosts/attach"
 	"chaosctl/runner"
 	"chaosctl/runner/campaign"
 	"chaosctl/runner/event"

@@ -7,7 +7,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/cluster/sandboxlab"
+	"chaosctl/cluster/labs/sandboxlab"
 	"chaosctl/runner"
 	"chaosctl/runner/catalog"
 	"chaosctl/runner/search"

@@ -6,8 +6,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"chaosctl/cluster/system/guarantee"
 	"chaosctl/describe"
-	"chaosctl/internal/cluster/guarantee"
 	"chaosctl/reports"
 	"chaosctl/runner/campaign"
 )

@@ -18,8 +18,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"chaosctl/cluster/hook/confine"
 	"chaosctl/internal/cli/termtext"
-	"chaosctl/internal/sys/confine"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/runner"
 	"chaosctl/runner/campaign"

@@ -5,8 +5,8 @@ import (
 	"io"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/sys/callhook"
-	"chaosctl/internal/sys/diskcalls"
+	"chaosctl/cluster/hook/callhook"
+	"chaosctl/cluster/hook/diskcalls"
 )
 
 // FilterCall lets the rules of a node's hook see a system call of package filecall. If the node has a Disk, a failed sync loses its

@@ -11,10 +11,10 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"chaosctl/internal/sys/callhook"
-	"chaosctl/internal/sys/nodedisk"
+	"chaosctl/cluster/disk/nodedisk"
+	"chaosctl/cluster/disk/simdisk"
+	"chaosctl/cluster/hook/callhook"
 	"chaosctl/internal/sys/procs"
-	"chaosctl/internal/sys/simdisk"
 )
 
 // Shared holds the disks and filters that the faults of one cluster use, and knows what was done with them. The zero value is

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/feature"
+	"chaosctl/cluster/lab/feature"
 )
 
 // Fault is a kind of fault with its parameters. Parse returns one, but the exported fields are enough.

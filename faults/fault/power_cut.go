@@ -8,10 +8,10 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"chaosctl/cluster/disk/durable"
+	"chaosctl/cluster/disk/nodedisk"
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/durable"
-	"chaosctl/internal/sys/lifecycle"
-	"chaosctl/internal/sys/nodedisk"
+	"chaosctl/cluster/process/lifecycle"
 	"chaosctl/internal/sys/silence"
 	"chaosctl/metrics/history"
 )

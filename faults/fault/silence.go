@@ -5,8 +5,8 @@ import (
 	"errors"
 	"slices"
 
+	"chaosctl/cluster/process/lifecycle"
 	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/metrics/history"
 )
 

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"chaosctl/internal/cluster/guarantee"
+	"chaosctl/cluster/system/guarantee"
 	"chaosctl/runner"
 	"chaosctl/runner/catalog"
 )

@@ -3,8 +3,8 @@ package campaign
 import (
 	"context"
 
+	"chaosctl/cluster/hosts/attach"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/cluster/attach"
 )
 
 // inspect surveys a service that runs already.

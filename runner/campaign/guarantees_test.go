@@ -8,7 +8,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
-	"chaosctl/internal/cluster/guarantee"
+	"chaosctl/cluster/system/guarantee"
 	"chaosctl/runner/campaign"
 	"chaosctl/runner/catalog"
 	"chaosctl/test/fakelab"

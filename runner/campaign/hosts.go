@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	"chaosctl/cluster/hosts/agent"
 	"chaosctl/cluster/system"
-	"chaosctl/internal/cluster/agent"
 	"chaosctl/internal/input/userpath"
 	"chaosctl/runner"
 )

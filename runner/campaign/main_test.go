@@ -7,8 +7,8 @@ import (
 	"go.uber.org/goleak"
 
 	"chaosctl/cluster/lab"
+	"chaosctl/cluster/process/child"
 	"chaosctl/cluster/system"
-	"chaosctl/internal/sys/child"
 	"chaosctl/runner"
 	"chaosctl/runner/campaign"
 	"chaosctl/runner/catalog"

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"chaosctl/cluster/postgres"
+	"chaosctl/cluster/systems/postgres"
 )
 
 // FindProgram returns the absolute path of a program, or of the default one if it is empty. Preflight reports programs that do

@@ -14,9 +14,9 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/cluster/hosts/attach"
 	"chaosctl/cluster/system"
-	"chaosctl/internal/cluster/attach"
-	"chaosctl/internal/cluster/guarantee"
+	"chaosctl/cluster/system/guarantee"
 	"chaosctl/metrics/history"
 	"chaosctl/runner"
 	"chaosctl/runner/catalog"

@@ -11,7 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"chaosctl/cluster/system"
-	"chaosctl/internal/cluster/guarantee"
+	"chaosctl/cluster/system/guarantee"
 	"chaosctl/metrics/history"
 	"chaosctl/runner"
 	"chaosctl/runner/campaign"

@@ -10,9 +10,9 @@ import (
 	"sync"
 	"time"
 
-	"chaosctl/internal/cluster/attach"
+	"chaosctl/cluster/hosts/attach"
+	"chaosctl/cluster/process/child"
 	"chaosctl/internal/input/secret"
-	"chaosctl/internal/sys/child"
 	"chaosctl/metrics"
 	"chaosctl/reports"
 	"chaosctl/runner"

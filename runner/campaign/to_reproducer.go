@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"chaosctl/cluster/system"
-	"chaosctl/internal/cluster/guarantee"
+	"chaosctl/cluster/system/guarantee"
 	"chaosctl/internal/input/secret"
 	"chaosctl/runner/cycle"
 	"chaosctl/runner/reproducer"

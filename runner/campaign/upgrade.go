@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/cluster/process/image"
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/image"
 	"chaosctl/runner"
 	"chaosctl/runner/schedule"
 )

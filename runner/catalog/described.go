@@ -7,10 +7,10 @@ import (
 	"slices"
 
 	"chaosctl/cluster/lab"
+	"chaosctl/cluster/labs/attachlab"
 	"chaosctl/cluster/system"
 	"chaosctl/describe"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/cluster/attachlab"
 	"chaosctl/internal/input/textfile"
 	"chaosctl/internal/input/userpath"
 	"chaosctl/internal/sys/each"

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"strings"
 
+	"chaosctl/cluster/hosts/attach"
+	"chaosctl/cluster/labs/attachlab"
 	"chaosctl/describe"
-	"chaosctl/internal/cluster/attach"
-	"chaosctl/internal/cluster/attachlab"
 	"chaosctl/runner"
 )
 

@@ -5,7 +5,7 @@ import (
 	"os"
 
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/cluster/hostlab"
+	"chaosctl/cluster/labs/hostlab"
 	"chaosctl/runner"
 )
 

@@ -7,10 +7,10 @@ import (
 	"os"
 	"slices"
 
+	"chaosctl/cluster/lab/feature"
+	"chaosctl/cluster/labs/plainlab"
+	"chaosctl/cluster/labs/sandboxlab"
 	"chaosctl/cluster/sandbox"
-	"chaosctl/internal/cluster/plainlab"
-	"chaosctl/internal/cluster/sandboxlab"
-	"chaosctl/internal/sys/feature"
 	"chaosctl/internal/sys/procs"
 	"chaosctl/runner"
 )

@@ -11,12 +11,12 @@ import (
 	"time"
 
 	"chaosctl/cluster"
-	"chaosctl/cluster/aimemory"
-	"chaosctl/cluster/etcd"
-	"chaosctl/cluster/nats"
-	postgres "chaosctl/cluster/postgres/adapter"
-	"chaosctl/cluster/redis"
 	"chaosctl/cluster/system"
+	"chaosctl/cluster/systems/aimemory"
+	"chaosctl/cluster/systems/etcd"
+	"chaosctl/cluster/systems/nats"
+	postgres "chaosctl/cluster/systems/postgres/adapter"
+	"chaosctl/cluster/systems/redis"
 )
 
 // TestEndlessAnswers lists a node of each built-in system that sends a beginning, and then repeats a text.

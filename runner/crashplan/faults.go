@@ -4,7 +4,7 @@ import (
 	"slices"
 	"syscall"
 
-	"chaosctl/internal/sys/filecall"
+	"chaosctl/cluster/hook/filecall"
 )
 
 // The kinds of faults.

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/cluster/hosts/attach"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/cluster/attach"
 	"chaosctl/internal/sys/claim"
 	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/hook/callhook"
+	"chaosctl/cluster/hook/diskcalls"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/metrics/profile"
-	"chaosctl/internal/sys/callhook"
-	"chaosctl/internal/sys/diskcalls"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )

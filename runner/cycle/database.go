@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/cluster/sqlstate"
 	"chaosctl/internal/metrics/harshness"
 	"chaosctl/internal/sys/portguard"
-	"chaosctl/internal/sys/sqlstate"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/clients"
 	"chaosctl/runner/effects"

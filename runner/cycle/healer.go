@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/hosts/attach"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/cluster/attach"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"

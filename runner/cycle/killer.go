@@ -9,9 +9,9 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
+	"chaosctl/cluster/process/lifecycle"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/sys/filetree"
-	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/clients"

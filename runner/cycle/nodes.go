@@ -10,9 +10,9 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/container"
+	"chaosctl/cluster/process/container"
+	"chaosctl/cluster/process/lifecycle"
 	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/injection"
 )

@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
+	"chaosctl/cluster/hook/callhook"
+	"chaosctl/cluster/hook/diskcalls"
 	"chaosctl/internal/metrics/profile"
-	"chaosctl/internal/sys/callhook"
-	"chaosctl/internal/sys/diskcalls"
 	"chaosctl/internal/sys/privatetmp"
 	"chaosctl/metrics"
 	"chaosctl/runner/event"

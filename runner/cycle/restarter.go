@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/cluster/attach"
+	"chaosctl/cluster/hosts/attach"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"

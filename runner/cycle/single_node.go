@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/hook/callhook"
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
-	"chaosctl/internal/sys/callhook"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 )

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"chaosctl/internal/sys/sqlstate"
+	"chaosctl/cluster/sqlstate"
 	"chaosctl/metrics/history"
 )
 

@@ -7,7 +7,7 @@ import (
 	"math"
 	"slices"
 
-	"chaosctl/internal/sys/sqlstate"
+	"chaosctl/cluster/sqlstate"
 	"chaosctl/metrics/history"
 )
 

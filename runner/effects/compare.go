@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"chaosctl/internal/sys/sqlstate"
+	"chaosctl/cluster/sqlstate"
 	"chaosctl/metrics/history"
 )
 

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
+	"chaosctl/cluster/sqlstate"
 	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/sqlstate"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load/application"

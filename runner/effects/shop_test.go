@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"chaosctl/internal/sys/sqlstate"
+	"chaosctl/cluster/sqlstate"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load/application"
 )

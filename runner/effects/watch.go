@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"chaosctl/internal/sys/sqlstate"
+	"chaosctl/cluster/sqlstate"
 	"chaosctl/internal/sys/wait"
 )
 

@@ -14,7 +14,7 @@ import (
 	"sync"
 	"time"
 
-	"chaosctl/internal/sys/child"
+	"chaosctl/cluster/process/child"
 	"chaosctl/metrics"
 	"chaosctl/runner"
 	"chaosctl/runner/event"

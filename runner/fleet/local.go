@@ -14,7 +14,7 @@ import (
 	"sync"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/sys/child"
+	"chaosctl/cluster/process/child"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/runner/event"
 )

@@ -15,9 +15,9 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/cluster/process/image"
 	"chaosctl/internal/input/secret"
 	"chaosctl/internal/sys/filetree"
-	"chaosctl/internal/sys/image"
 	"chaosctl/runner"
 )
 

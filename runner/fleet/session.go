@@ -15,8 +15,8 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"chaosctl/cluster/process/child"
 	"chaosctl/internal/input/secret"
-	"chaosctl/internal/sys/child"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/runner"
 	"chaosctl/runner/event"

@@ -13,8 +13,8 @@ import (
 
 	"github.com/nats-io/nats.go/jetstream"
 
-	"chaosctl/internal/sys/child"
-	"chaosctl/internal/sys/image"
+	"chaosctl/cluster/process/child"
+	"chaosctl/cluster/process/image"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics"
 	"chaosctl/runner"

@@ -9,11 +9,11 @@ import (
 	"sync"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/hook/callhook"
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/callhook"
-	"chaosctl/internal/sys/proxy"
+	"chaosctl/faults/proxy"
 )
 
 // Blueprint describes a cluster and its harness.

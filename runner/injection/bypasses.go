@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/proxy"
+	"chaosctl/faults/proxy"
 	"chaosctl/metrics/history"
 )
 

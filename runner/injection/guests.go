@@ -4,7 +4,7 @@ import (
 	"slices"
 	"sync"
 
-	"chaosctl/internal/sys/lifecycle"
+	"chaosctl/cluster/process/lifecycle"
 	"chaosctl/metrics/history"
 )
 

@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/hook/callhook"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/callhook"
 	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 )

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/proxy"
+	"chaosctl/faults/proxy"
 	"chaosctl/metrics/history"
 )
 

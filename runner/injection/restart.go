@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/hosts/attach"
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/cluster/attach"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )

@@ -6,7 +6,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/proxy"
+	"chaosctl/faults/proxy"
 	"chaosctl/metrics/history"
 )
 

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/proxy"
+	"chaosctl/faults/proxy"
 	"chaosctl/metrics/history"
 )
 

@@ -13,10 +13,10 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/hosts/attach"
 	"chaosctl/cluster/lab"
+	"chaosctl/cluster/process/lifecycle"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/cluster/attach"
-	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )

@@ -14,10 +14,10 @@ import (
 	"go.uber.org/goleak"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/disk/simdisk"
+	"chaosctl/cluster/process/child"
 	"chaosctl/faults"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/child"
-	"chaosctl/internal/sys/simdisk"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/injection"
 	"chaosctl/test/fakelab"

@@ -7,12 +7,12 @@ import (
 	"sync"
 	"time"
 
+	"chaosctl/cluster/hook/callhook"
+	"chaosctl/cluster/hook/executable"
+	"chaosctl/cluster/hook/tracer"
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/callhook"
 	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/executable"
 	"chaosctl/internal/sys/symbols"
-	"chaosctl/internal/sys/tracer"
 )
 
 // Entry is the first call of a function on a node.

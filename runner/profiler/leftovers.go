@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"chaosctl/internal/sys/durable"
-	"chaosctl/internal/sys/filecall"
+	"chaosctl/cluster/disk/durable"
+	"chaosctl/cluster/hook/filecall"
 	"chaosctl/internal/sys/nodepath"
 )
 

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"testing"
 
+	"chaosctl/faults/proxy"
 	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/sys/protocol"
-	"chaosctl/internal/sys/proxy"
 	"chaosctl/metrics/history"
 )
 

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"sync"
 
+	"chaosctl/cluster/disk/durable"
+	"chaosctl/cluster/hook/callhook"
+	"chaosctl/cluster/hook/filecall"
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/callhook"
-	"chaosctl/internal/sys/durable"
-	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/nodepath"
 )
 

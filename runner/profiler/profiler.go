@@ -8,13 +8,13 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"chaosctl/cluster/hook/callhook"
+	"chaosctl/cluster/hook/filecall"
+	"chaosctl/cluster/hook/tracer"
 	"chaosctl/cluster/lab"
+	"chaosctl/faults/proxy"
 	"chaosctl/internal/metrics/profile"
-	"chaosctl/internal/sys/callhook"
 	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/filecall"
-	"chaosctl/internal/sys/proxy"
-	"chaosctl/internal/sys/tracer"
 )
 
 // Profiler observes one cluster, for one or more periods.

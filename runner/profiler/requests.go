@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"chaosctl/cluster/lab"
+	"chaosctl/faults/proxy"
 	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/protocol"
-	"chaosctl/internal/sys/proxy"
 	"chaosctl/metrics/history"
 )
 

@@ -8,13 +8,13 @@ import (
 	"sync/atomic"
 	"time"
 
+	"chaosctl/cluster/hook/callhook"
+	"chaosctl/cluster/hook/diskcalls"
+	"chaosctl/cluster/hook/filecall"
+	"chaosctl/cluster/hook/tracer"
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/metrics/profile"
-	"chaosctl/internal/sys/callhook"
-	"chaosctl/internal/sys/diskcalls"
 	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/filecall"
-	"chaosctl/internal/sys/tracer"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )

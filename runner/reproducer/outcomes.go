@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"chaosctl/faults/fault"
+	"chaosctl/faults/proxy"
 	"chaosctl/internal/input/faultexpr"
 	"chaosctl/internal/metrics/harshness"
-	"chaosctl/internal/sys/proxy"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/schedule"
 )

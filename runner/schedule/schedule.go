@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/cluster/hosts/attach"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/cluster/attach"
 	"chaosctl/internal/input/faultexpr"
 	"chaosctl/internal/sys/each"
 )

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/cluster/hook/filecall"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/metrics/profile"
-	"chaosctl/internal/sys/filecall"
 	"chaosctl/runner/crashplan"
 )
 

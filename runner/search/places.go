@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/cluster/hook/filecall"
 	"chaosctl/internal/metrics/profile"
-	"chaosctl/internal/sys/filecall"
 )
 
 // places turns profiles into targets. It remembers the places that it has seen, so that each adds its targets once.

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/cluster/hook/filecall"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/metrics/profile"
-	"chaosctl/internal/sys/filecall"
 	"chaosctl/runner/schedule"
 )
 

@@ -79,7 +79,7 @@ func TestForbiddenImports(t *testing.T) {
 	}{
 		{"faults", "runner", true},
 		{"runner/cycle", "faults", true},
-		{"runner", "cluster/etcd", true},
+		{"runner", "cluster/systems/etcd", true},
 		{"faults/internal/process", "metrics", true},
 		{"metrics", "faults", true},
 		{"metrics", "metrics/check", false},
@@ -89,7 +89,7 @@ func TestForbiddenImports(t *testing.T) {
 		{"runner", "reports", true},
 		{"runner/new", "runner/schedule", false},
 		{"runner/new", "runner/catalog", true},
-		{"runner/cycle", "internal/cluster/sandboxlab", true},
+		{"runner/cycle", "cluster/labs/sandboxlab", true},
 		{"runner/cycle", "test/fakelab", true},
 		{"faults/fault", "faults/internal/process", true},
 		{"faults/internal/new", "runner/injection", true},

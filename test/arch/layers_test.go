@@ -48,7 +48,7 @@ func frameworkLayers() []layer {
 		{"reports", packages{"reports"}},
 		{"built-ins", packages{"faults", "cluster", "runner/workload", "runner/workload", "runner/plugin", "internal/cluster"}},
 		{"core", packages{"runner"}},
-		{"hosts", packages{"internal/cluster/agent", "internal/cluster/attach", "internal/cluster/ssh"}},
+		{"hosts", packages{"cluster/hosts/agent", "cluster/hosts/attach", "cluster/hosts/ssh"}},
 		{"foundation", append(interfaces(), "internal/sys", "cluster/sandbox")},
 		{"verdicts", packages{"metrics", "internal/metrics"}},
 		{"basics", basics()},
@@ -102,7 +102,7 @@ func restrictions() []restriction {
 		{of: packages{"faults"}, except: packages{"faults/."}, only: publicAnd("faults/internal", "internal/sys"), reason: usesPublicAPI},
 		{
 			of:   packages{"cluster"},
-			only: publicAnd("cluster", "internal/sys", "internal/cluster/attach", "internal/cluster/guarantee"), reason: usesPublicAPI,
+			only: publicAnd("cluster", "internal/sys", "cluster/hosts/attach", "cluster/system/guarantee"), reason: usesPublicAPI,
 		},
 		{of: packages{"runner/workload", "runner/plugin"}, only: publicAnd("metrics", "internal/sys"), reason: usesPublicAPI},
 		{of: packages{"runner/workload"}, only: publicAnd("metrics/."), reason: usesPublicAPI},

@@ -12,7 +12,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"chaosctl/cluster/postgres"
+	"chaosctl/cluster/systems/postgres"
 )
 
 const memoryServer = "ai-memory"

@@ -8,7 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"chaosctl/cluster/postgres"
+	"chaosctl/cluster/systems/postgres"
 )
 
 // postgresSchema has the columns and indexes that clients of the memory server query by.

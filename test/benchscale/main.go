@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"chaosctl/internal/sys/child"
+	"chaosctl/cluster/process/child"
 	"chaosctl/runner/event"
 )
 

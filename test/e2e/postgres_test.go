@@ -8,7 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	programs "chaosctl/cluster/postgres"
+	programs "chaosctl/cluster/systems/postgres"
 	"chaosctl/test/needs"
 	"chaosctl/test/postgres"
 )

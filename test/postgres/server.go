@@ -11,7 +11,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"chaosctl/cluster/postgres"
+	"chaosctl/cluster/systems/postgres"
 	"chaosctl/test/freeport"
 	"chaosctl/test/needs"
 )

@@ -18,8 +18,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"chaosctl/faults/proxy"
 	"chaosctl/internal/sys/protocol"
-	"chaosctl/internal/sys/proxy"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/test/freeport"
 )

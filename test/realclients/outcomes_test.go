@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"chaosctl/faults/proxy"
 	"chaosctl/internal/sys/protocol"
-	"chaosctl/internal/sys/proxy"
 )
 
 // form is a function in forms.py, and the result of one outcome for it.

@@ -10,8 +10,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"chaosctl/faults/proxy"
 	"chaosctl/internal/sys/protocol"
-	"chaosctl/internal/sys/proxy"
 )
 
 func failEverySecond(p *proxy.Proxy, request string) {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/compose-spec/compose-go/v2/types"
 
-	"chaosctl/internal/sys/container"
+	"chaosctl/cluster/process/container"
 	"chaosctl/internal/sys/each"
 )
 

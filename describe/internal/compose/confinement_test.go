@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"chaosctl/cluster/process/container"
 	"chaosctl/describe/internal/compose"
-	"chaosctl/internal/sys/container"
 )
 
 func TestIgnoredCapAddKeepsDefaultCapabilities(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/feature"
+	"chaosctl/cluster/lab/feature"
 )
 
 // CheckLimits returns an error if a host cannot enforce the limits of a service.

@@ -11,9 +11,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
+	"chaosctl/cluster/process/container"
+	"chaosctl/cluster/process/lifecycle"
 	"chaosctl/describe/internal/compose"
-	"chaosctl/internal/sys/container"
-	"chaosctl/internal/sys/lifecycle"
 )
 
 // folder writes pairs of names and texts.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/compose-spec/compose-go/v2/types"
 
-	"chaosctl/internal/sys/container"
+	"chaosctl/cluster/process/container"
 )
 
 func (l *loader) mounts(c types.ServiceConfig, model mapping) (all []container.Mount) {

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/cluster/process/container"
+	"chaosctl/cluster/process/lifecycle"
 	"chaosctl/internal/input/secret"
-	"chaosctl/internal/sys/container"
-	"chaosctl/internal/sys/lifecycle"
 )
 
 // Project is a Compose file with its variables resolved. A campaign stores it, so that later changes of files and of the environment

@@ -15,9 +15,9 @@ import (
 	"github.com/compose-spec/compose-go/v2/dotenv"
 	"github.com/compose-spec/compose-go/v2/types"
 
+	"chaosctl/cluster/process/container"
+	"chaosctl/cluster/process/lifecycle"
 	"chaosctl/internal/input/textfile"
-	"chaosctl/internal/sys/container"
-	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/internal/sys/sandboxnet"
 )
 

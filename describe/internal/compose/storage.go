@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"chaosctl/internal/sys/container"
+	"chaosctl/cluster/process/container"
 	"chaosctl/internal/sys/nodepath"
 )
 

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"chaosctl/cluster/process/container"
 	"chaosctl/describe/internal/compose"
-	"chaosctl/internal/sys/container"
 	"chaosctl/internal/sys/each"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
+	"chaosctl/cluster/lab/feature"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/feature"
 	"chaosctl/internal/sys/vdso"
 	"chaosctl/metrics/history"
 )

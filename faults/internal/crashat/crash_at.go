@@ -11,15 +11,15 @@ import (
 	"sync"
 	"time"
 
+	"chaosctl/cluster/disk/nodedisk"
+	"chaosctl/cluster/hook/callhook"
+	"chaosctl/cluster/hook/executable"
+	"chaosctl/cluster/hook/filecall"
+	"chaosctl/cluster/hook/tracer"
 	"chaosctl/cluster/lab"
+	"chaosctl/cluster/lab/feature"
 	"chaosctl/faults/fault"
 	"chaosctl/faults/internal/place"
-	"chaosctl/internal/sys/callhook"
-	"chaosctl/internal/sys/executable"
-	"chaosctl/internal/sys/feature"
-	"chaosctl/internal/sys/filecall"
-	"chaosctl/internal/sys/nodedisk"
-	"chaosctl/internal/sys/tracer"
 )
 
 // Values of parameters.

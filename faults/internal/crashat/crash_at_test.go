@@ -8,9 +8,9 @@ import (
 	"syscall"
 	"testing"
 
+	"chaosctl/cluster/hook/executable"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/executable"
 	"chaosctl/internal/sys/symbols"
 )
 

@@ -9,10 +9,10 @@ import (
 	"sync"
 	"time"
 
-	"chaosctl/internal/sys/executable"
-	"chaosctl/internal/sys/filecall"
+	"chaosctl/cluster/hook/executable"
+	"chaosctl/cluster/hook/filecall"
+	"chaosctl/cluster/hook/tracer"
 	"chaosctl/internal/sys/symbols"
-	"chaosctl/internal/sys/tracer"
 )
 
 const (

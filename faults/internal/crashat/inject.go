@@ -7,9 +7,9 @@ import (
 	"maps"
 	"time"
 
+	"chaosctl/cluster/hook/callhook"
 	"chaosctl/faults/fault"
 	"chaosctl/faults/internal/place"
-	"chaosctl/internal/sys/callhook"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )

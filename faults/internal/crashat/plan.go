@@ -10,13 +10,13 @@ import (
 	"strconv"
 	"strings"
 
+	"chaosctl/cluster/hook/callhook"
+	"chaosctl/cluster/hook/executable"
+	"chaosctl/cluster/hook/filecall"
+	"chaosctl/cluster/hook/tracer"
 	"chaosctl/faults/fault"
 	"chaosctl/faults/internal/place"
-	"chaosctl/internal/sys/callhook"
-	"chaosctl/internal/sys/executable"
-	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/symbols"
-	"chaosctl/internal/sys/tracer"
 )
 
 // plan says where one injection holds a thread.

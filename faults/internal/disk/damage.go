@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"chaosctl/internal/sys/filecall"
+	"chaosctl/cluster/hook/filecall"
 	"chaosctl/internal/sys/nodepath"
 )
 

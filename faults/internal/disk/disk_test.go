@@ -8,8 +8,8 @@ import (
 
 	"go.uber.org/goleak"
 
+	"chaosctl/cluster/hook/diskcalls"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/diskcalls"
 	"chaosctl/metrics/history"
 )
 

@@ -11,16 +11,16 @@ import (
 	"syscall"
 	"time"
 
+	"chaosctl/cluster/disk/nodedisk"
+	"chaosctl/cluster/disk/simdisk"
+	"chaosctl/cluster/hook/callhook"
+	"chaosctl/cluster/hook/diskcalls"
+	"chaosctl/cluster/hook/filecall"
 	"chaosctl/cluster/lab"
+	"chaosctl/cluster/lab/feature"
 	"chaosctl/faults/fault"
 	"chaosctl/faults/internal/place"
-	"chaosctl/internal/sys/callhook"
-	"chaosctl/internal/sys/diskcalls"
 	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/feature"
-	"chaosctl/internal/sys/filecall"
-	"chaosctl/internal/sys/nodedisk"
-	"chaosctl/internal/sys/simdisk"
 	"chaosctl/metrics/history"
 )
 

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"strconv"
 
+	"chaosctl/cluster/disk/nodedisk"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/nodedisk"
 	"chaosctl/metrics/history"
 )
 

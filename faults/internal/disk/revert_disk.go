@@ -6,8 +6,8 @@ import (
 	"os"
 
 	"chaosctl/cluster/lab"
+	"chaosctl/cluster/lab/feature"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/feature"
 	"chaosctl/internal/sys/filetree"
 	"chaosctl/metrics/history"
 )

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"syscall"
 
+	"chaosctl/cluster/hook/diskcalls"
+	"chaosctl/cluster/hook/filecall"
 	"chaosctl/faults/fault"
 	"chaosctl/faults/internal/place"
-	"chaosctl/internal/sys/diskcalls"
-	"chaosctl/internal/sys/filecall"
 )
 
 // fsyncOperation is the value of the parameter operation for filecall.Sync.

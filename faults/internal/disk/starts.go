@@ -5,10 +5,10 @@ import (
 	"slices"
 	"sync"
 
+	"chaosctl/cluster/hook/diskcalls"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
 	"chaosctl/faults/internal/place"
-	"chaosctl/internal/sys/diskcalls"
 	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"

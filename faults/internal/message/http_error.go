@@ -6,7 +6,7 @@ import (
 
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/proxy"
+	"chaosctl/faults/proxy"
 )
 
 var methodSyntax = regexp.MustCompile(`^[A-Za-z-]{1,32}$`)

@@ -11,7 +11,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
 	"chaosctl/faults/internal/place"
-	"chaosctl/internal/sys/proxy"
+	"chaosctl/faults/proxy"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )

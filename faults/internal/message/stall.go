@@ -2,7 +2,7 @@ package message
 
 import (
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/proxy"
+	"chaosctl/faults/proxy"
 )
 
 // withUntil adds the parameter that ends a fault once a caller has given up.

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"chaosctl/cluster/lab"
+	"chaosctl/cluster/lab/feature"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/feature"
 )
 
 // Latency delays every packet between nodes.

@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"chaosctl/cluster/lab"
+	"chaosctl/cluster/lab/feature"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/feature"
 )
 
 // PacketLoss drops random packets between nodes.

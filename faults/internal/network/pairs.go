@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"chaosctl/cluster/lab"
+	"chaosctl/cluster/lab/feature"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/feature"
 )
 
 // pairs changes the links from each of some nodes to each of others.

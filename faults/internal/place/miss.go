@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/faults/proxy"
 	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/protocol"
-	"chaosctl/internal/sys/proxy"
 	"chaosctl/metrics/history"
 )
 

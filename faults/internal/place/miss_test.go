@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"chaosctl/faults/proxy"
 	"chaosctl/internal/sys/protocol"
-	"chaosctl/internal/sys/proxy"
 )
 
 func trafficOf(data string) map[proxy.Link]protocol.Traffic {

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/cluster/hook/callhook"
+	"chaosctl/cluster/hook/filecall"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/callhook"
-	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/wait"
 )
 

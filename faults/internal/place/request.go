@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/proxy"
+	"chaosctl/faults/proxy"
 )
 
 // NoRequest is the parameter request of a fault that aims at none.

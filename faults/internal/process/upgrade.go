@@ -12,9 +12,9 @@ import (
 	"sync"
 
 	"chaosctl/cluster/lab"
+	"chaosctl/cluster/process/lifecycle"
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/lifecycle"
 )
 
 // Upgrade is a rolling restart after which nodes run the next program, on the data of the first one.

@@ -10,9 +10,9 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
+	"chaosctl/cluster/lab/feature"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/sys/cgroup"
-	"chaosctl/internal/sys/feature"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )

@@ -16,9 +16,9 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
+	"chaosctl/cluster/lab/feature"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/sys/cgroup"
-	"chaosctl/internal/sys/feature"
 )
 
 const enterProgram = "enter-cgroup"

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"chaosctl/cluster/lab"
+	"chaosctl/cluster/lab/feature"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/sys/cgroup"
-	"chaosctl/internal/sys/feature"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"unicode"
 
-	"chaosctl/internal/sys/filecall"
+	"chaosctl/cluster/hook/filecall"
 	"chaosctl/metrics"
 )
 

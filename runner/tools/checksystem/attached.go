@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"chaosctl/internal/cluster/attach"
+	"chaosctl/cluster/hosts/attach"
 )
 
 // removeKeys follows the diagnoses of a service that runs already, on every way out.

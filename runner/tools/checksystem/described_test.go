@@ -11,9 +11,9 @@ import (
 
 	"go.uber.org/goleak"
 
+	"chaosctl/cluster/process/child"
+	"chaosctl/cluster/systems/examplestore"
 	"chaosctl/describe"
-	"chaosctl/internal/cluster/examplestore"
-	"chaosctl/internal/sys/child"
 	"chaosctl/metrics"
 	"chaosctl/runner"
 	"chaosctl/runner/campaign"

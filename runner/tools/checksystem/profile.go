@@ -10,9 +10,9 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/cluster/hook/filecall"
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/metrics/profile"
-	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/symbols"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/profiler"

@@ -11,11 +11,11 @@ import (
 	"slices"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/process/child"
+	"chaosctl/cluster/process/image"
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/input/faultexpr"
-	"chaosctl/internal/sys/child"
-	"chaosctl/internal/sys/image"
 	"chaosctl/runner"
 	"chaosctl/runner/event"
 	"chaosctl/runner/schedule"

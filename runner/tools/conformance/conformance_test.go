@@ -17,8 +17,8 @@ import (
 
 	"go.uber.org/goleak"
 
+	"chaosctl/cluster/process/child"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/child"
 	"chaosctl/metrics/history"
 	"chaosctl/runner"
 	"chaosctl/runner/catalog"

@@ -3,7 +3,7 @@ package crashcommand
 import (
 	"fmt"
 
-	"chaosctl/internal/sys/filecall"
+	"chaosctl/cluster/hook/filecall"
 )
 
 // Address finds a call again in another run, such as the second write to app.py. New files share one count, because their names may be

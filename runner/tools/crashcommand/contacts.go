@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"chaosctl/internal/sys/confine"
+	"chaosctl/cluster/hook/confine"
 	"chaosctl/reports"
 )
 

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"time"
 
-	"chaosctl/internal/sys/sqlstate"
+	"chaosctl/cluster/sqlstate"
 	"chaosctl/internal/sys/wait"
 )
 

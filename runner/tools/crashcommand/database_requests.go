@@ -8,8 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"chaosctl/faults/proxy"
 	"chaosctl/internal/sys/protocol"
-	"chaosctl/internal/sys/proxy"
 	"chaosctl/runner/crashplan"
 )
 

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/sqlstate"
+	"chaosctl/faults/proxy"
 	"chaosctl/internal/sys/protocol"
-	"chaosctl/internal/sys/proxy"
-	"chaosctl/internal/sys/sqlstate"
 	"chaosctl/internal/sys/wait"
 )
 

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/cluster/sqlstate"
 	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/sqlstate"
 	"chaosctl/metrics"
 )
 

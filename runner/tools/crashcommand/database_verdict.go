@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/cluster/sqlstate"
 	"chaosctl/internal/input/message"
-	"chaosctl/internal/sys/sqlstate"
 	"chaosctl/metrics"
 )
 

@@ -5,8 +5,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/diskcalls"
-	"chaosctl/internal/sys/filecall"
+	"chaosctl/cluster/hook/diskcalls"
+	"chaosctl/cluster/hook/filecall"
 	"chaosctl/internal/sys/seccomp"
 )
 

@@ -6,9 +6,9 @@ import (
 	"path/filepath"
 	"slices"
 
-	"chaosctl/internal/sys/confine"
-	"chaosctl/internal/sys/durable"
-	"chaosctl/internal/sys/filecall"
+	"chaosctl/cluster/disk/durable"
+	"chaosctl/cluster/hook/confine"
+	"chaosctl/cluster/hook/filecall"
 	"chaosctl/metrics/history"
 )
 

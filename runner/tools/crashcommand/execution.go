@@ -12,10 +12,10 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/confine"
-	"chaosctl/internal/sys/durable"
+	"chaosctl/cluster/disk/durable"
+	"chaosctl/cluster/hook/confine"
+	"chaosctl/cluster/hook/filecall"
 	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/procs"
 	"chaosctl/internal/sys/seccomp"
 	"chaosctl/internal/sys/wait"

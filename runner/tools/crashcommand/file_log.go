@@ -3,7 +3,7 @@ package crashcommand
 import (
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/filecall"
+	"chaosctl/cluster/hook/filecall"
 	"chaosctl/internal/sys/workcopy"
 )
 

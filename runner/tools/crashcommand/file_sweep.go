@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"chaosctl/internal/sys/filecall"
+	"chaosctl/cluster/hook/filecall"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics"
 )

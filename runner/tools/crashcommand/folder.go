@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/confine"
+	"chaosctl/cluster/hook/confine"
 	"chaosctl/metrics"
 	"chaosctl/reports"
 	"chaosctl/runner/crashplan"

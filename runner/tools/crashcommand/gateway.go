@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"chaosctl/internal/sys/confine"
-	"chaosctl/internal/sys/proxy"
+	"chaosctl/cluster/hook/confine"
+	"chaosctl/faults/proxy"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/runner/tools/up"
 )

@@ -13,9 +13,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/confine"
-	"chaosctl/internal/sys/durable"
-	"chaosctl/internal/sys/filecall"
+	"chaosctl/cluster/disk/durable"
+	"chaosctl/cluster/hook/confine"
+	"chaosctl/cluster/hook/filecall"
 	"chaosctl/internal/sys/filetree"
 	"chaosctl/internal/sys/workcopy"
 )

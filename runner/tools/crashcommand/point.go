@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"chaosctl/internal/sys/confine"
-	"chaosctl/internal/sys/durable"
+	"chaosctl/cluster/disk/durable"
+	"chaosctl/cluster/hook/confine"
 	"chaosctl/metrics"
 )
 

@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"chaosctl/internal/sys/durable"
-	"chaosctl/internal/sys/filecall"
+	"chaosctl/cluster/disk/durable"
+	"chaosctl/cluster/hook/filecall"
 	"chaosctl/runner/crashplan"
 )
 

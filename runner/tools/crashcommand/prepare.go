@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"chaosctl/internal/sys/confine"
-	"chaosctl/internal/sys/filecall"
+	"chaosctl/cluster/hook/confine"
+	"chaosctl/cluster/hook/filecall"
 )
 
 // prepare learns what the command does, and tries the check.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"chaosctl/internal/sys/confine"
+	"chaosctl/cluster/hook/confine"
 	"chaosctl/metrics"
 	"chaosctl/runner/crashplan"
 )

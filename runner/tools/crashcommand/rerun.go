@@ -10,7 +10,7 @@ import (
 	"strings"
 	"syscall"
 
-	"chaosctl/internal/sys/filecall"
+	"chaosctl/cluster/hook/filecall"
 )
 
 // rerun is the evidence of a second run, on the files that a fault has left.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"chaosctl/internal/sys/confine"
+	"chaosctl/cluster/hook/confine"
 )
 
 // role says how a sweep treats a file.

@@ -20,9 +20,9 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/hook/confine"
+	"chaosctl/cluster/process/child"
 	"chaosctl/internal/input/secret"
-	"chaosctl/internal/sys/child"
-	"chaosctl/internal/sys/confine"
 	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/overlay"
 	"chaosctl/internal/sys/userenv"

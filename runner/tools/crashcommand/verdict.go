@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/cluster/hook/confine"
+	"chaosctl/cluster/hook/filecall"
 	"chaosctl/internal/input/message"
-	"chaosctl/internal/sys/confine"
-	"chaosctl/internal/sys/filecall"
 	"chaosctl/metrics"
 )
 

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"chaosctl/internal/sys/filecall"
+	"chaosctl/cluster/hook/filecall"
 	"chaosctl/internal/sys/workcopy"
 )
 

@@ -9,11 +9,11 @@ import (
 	"strings"
 	"syscall"
 
+	"chaosctl/cluster/disk/durable"
+	"chaosctl/cluster/hook/confine"
+	"chaosctl/cluster/hook/filecall"
 	"chaosctl/internal/input/secret"
-	"chaosctl/internal/sys/confine"
-	"chaosctl/internal/sys/durable"
 	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/workcopy"
 )
 

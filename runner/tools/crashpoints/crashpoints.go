@@ -4,10 +4,10 @@ package crashpoints
 import (
 	"time"
 
+	"chaosctl/cluster/disk/nodedisk"
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/nodedisk"
 	"chaosctl/runner"
 	"chaosctl/runner/crashplan"
 	"chaosctl/runner/cycle"

@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"chaosctl/internal/sys/durable"
+	"chaosctl/cluster/disk/durable"
 	"chaosctl/runner/crashplan"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"chaosctl/internal/sys/durable"
+	"chaosctl/cluster/disk/durable"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/crashplan"

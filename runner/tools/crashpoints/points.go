@@ -6,7 +6,7 @@ import (
 	"sort"
 	"time"
 
-	"chaosctl/internal/sys/durable"
+	"chaosctl/cluster/disk/durable"
 	"chaosctl/runner/crashplan"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	"go.uber.org/goleak"
 
-	"chaosctl/internal/sys/durable"
-	"chaosctl/internal/sys/simdisk/drive"
+	"chaosctl/cluster/disk/durable"
+	"chaosctl/cluster/disk/simdisk/drive"
 	"chaosctl/runner/crashplan"
 	"chaosctl/runner/tools/crashpoints/calls"
 )

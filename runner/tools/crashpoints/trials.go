@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/cluster/hook/filecall"
 	"chaosctl/internal/input/faultexpr"
-	"chaosctl/internal/sys/filecall"
 	"chaosctl/runner/crashplan"
 	"chaosctl/runner/tools/crashpoints/calls"
 	"chaosctl/runner/tools/crashpoints/crashnode"

@@ -15,9 +15,9 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
+	"chaosctl/cluster/process/child"
 	"chaosctl/cluster/sandbox"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/child"
 	"chaosctl/runner"
 	"chaosctl/runner/event"
 )

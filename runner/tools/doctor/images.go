@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/feature"
+	"chaosctl/cluster/lab/feature"
 	"chaosctl/internal/sys/procs"
 	"chaosctl/internal/sys/subid"
 )

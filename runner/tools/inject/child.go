@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/hosts/attach"
 	"chaosctl/cluster/lab"
+	"chaosctl/cluster/process/child"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/cluster/attach"
-	"chaosctl/internal/sys/child"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner"

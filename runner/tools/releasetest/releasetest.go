@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/cluster/hostlab"
+	"chaosctl/cluster/labs/hostlab"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics"
 	"chaosctl/reports"

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/cluster/sandboxlab"
+	"chaosctl/cluster/labs/sandboxlab"
 	"chaosctl/internal/sys/privatetmp"
 	"chaosctl/internal/sys/relay"
 	"chaosctl/runner/tools/up/callers"

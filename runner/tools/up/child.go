@@ -17,9 +17,9 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
+	"chaosctl/cluster/process/child"
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/child"
 	"chaosctl/internal/sys/portguard"
 	"chaosctl/internal/sys/privatetmp"
 	"chaosctl/internal/sys/wait"

@@ -12,8 +12,8 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/cluster/sqlstate"
 	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/sqlstate"
 	"chaosctl/internal/sys/userenv"
 	"chaosctl/runner/tools/up/api"
 	"chaosctl/runner/tools/up/live"

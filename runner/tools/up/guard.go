@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/confine"
+	"chaosctl/cluster/hook/confine"
 	"chaosctl/internal/sys/procs"
 	"chaosctl/runner/tools/up/api"
 	"chaosctl/runner/tools/up/live"

@@ -9,8 +9,8 @@ import (
 	"strconv"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/sys/confine"
-	"chaosctl/internal/sys/sqlstate"
+	"chaosctl/cluster/hook/confine"
+	"chaosctl/cluster/sqlstate"
 	"chaosctl/runner/tools/up/api"
 	"chaosctl/runner/tools/up/live"
 )

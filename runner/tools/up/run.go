@@ -11,8 +11,8 @@ import (
 	"syscall"
 	"time"
 
-	"chaosctl/internal/sys/child"
-	"chaosctl/internal/sys/image"
+	"chaosctl/cluster/process/child"
+	"chaosctl/cluster/process/image"
 	"chaosctl/internal/sys/subid"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/runner/event"

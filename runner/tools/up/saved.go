@@ -7,7 +7,7 @@ import (
 	"os"
 	"strings"
 
-	"chaosctl/internal/sys/sqlstate"
+	"chaosctl/cluster/sqlstate"
 	"chaosctl/runner/tools/up/api"
 	"chaosctl/runner/tools/up/live"
 )

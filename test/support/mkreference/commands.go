@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/cluster/system/guarantee"
 	"chaosctl/cmd/cli"
 	"chaosctl/internal/cli/appdoc"
-	"chaosctl/internal/cluster/guarantee"
 	"chaosctl/internal/sys/each"
 	"chaosctl/runner"
 )

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/cluster/hosts/attach"
+	"chaosctl/cluster/labs/attachlab"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/cluster/attach"
-	"chaosctl/internal/cluster/attachlab"
 	"chaosctl/internal/sys/each"
 	"chaosctl/runner"
 	"chaosctl/runner/schedule"

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"chaosctl/cluster/system"
+	"chaosctl/cluster/system/guarantee"
 	"chaosctl/describe"
-	"chaosctl/internal/cluster/guarantee"
 )
 
 // In the path of a key, these stand for a name that the user chooses, and for an entry of a list.

@@ -11,7 +11,7 @@ import (
 	"math/bits"
 	"time"
 
-	"chaosctl/internal/sys/filecall"
+	"chaosctl/cluster/hook/filecall"
 	"chaosctl/runner/crashplan"
 )
 

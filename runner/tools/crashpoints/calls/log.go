@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"chaosctl/internal/sys/filecall"
+	"chaosctl/cluster/hook/filecall"
 	"chaosctl/internal/sys/nodepath"
 	"chaosctl/internal/sys/seccomp"
 	"chaosctl/runner/crashplan"

@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
-	"chaosctl/internal/sys/durable"
-	"chaosctl/internal/sys/simdisk"
-	"chaosctl/internal/sys/simdisk/drive"
+	"chaosctl/cluster/disk/durable"
+	"chaosctl/cluster/disk/simdisk"
+	"chaosctl/cluster/disk/simdisk/drive"
 	"chaosctl/metrics/history"
 )
 

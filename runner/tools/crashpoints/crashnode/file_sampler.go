@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"chaosctl/internal/sys/simdisk"
+	"chaosctl/cluster/disk/simdisk"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/sys/durable"
-	"chaosctl/internal/sys/filecall"
+	"chaosctl/cluster/disk/durable"
+	"chaosctl/cluster/hook/filecall"
 	"chaosctl/internal/sys/seccomp"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"

@@ -6,8 +6,8 @@ import (
 	"syscall"
 	"time"
 
-	"chaosctl/internal/sys/durable"
-	"chaosctl/internal/sys/filecall"
+	"chaosctl/cluster/disk/durable"
+	"chaosctl/cluster/hook/filecall"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/crashplan"
 	"chaosctl/runner/schedule"

@@ -9,10 +9,10 @@ import (
 	"sync"
 	"time"
 
+	"chaosctl/cluster/disk/durable"
+	"chaosctl/cluster/hook/diskcalls"
+	"chaosctl/cluster/hook/filecall"
 	"chaosctl/internal/input/faultexpr"
-	"chaosctl/internal/sys/diskcalls"
-	"chaosctl/internal/sys/durable"
-	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/crashplan"

@@ -15,7 +15,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"chaosctl/cluster/postgres"
+	"chaosctl/cluster/systems/postgres"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics"
 )

@@ -11,7 +11,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	programs "chaosctl/cluster/postgres"
+	programs "chaosctl/cluster/systems/postgres"
 	"chaosctl/metrics"
 	"chaosctl/runner/tools/releasetest/phases"
 	"chaosctl/test/gobuild"

@@ -9,9 +9,9 @@ import (
 	"fmt"
 	"io"
 
+	"chaosctl/cluster/labs/hostlab"
+	"chaosctl/cluster/process/child"
 	"chaosctl/cluster/sandbox"
-	"chaosctl/internal/cluster/hostlab"
-	"chaosctl/internal/sys/child"
 	"chaosctl/metrics"
 	"chaosctl/runner/event"
 )

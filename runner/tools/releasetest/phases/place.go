@@ -8,11 +8,11 @@ import (
 	"slices"
 
 	"chaosctl/cluster"
-	"chaosctl/cluster/aimemory"
 	"chaosctl/cluster/lab"
+	"chaosctl/cluster/labs/hostlab"
+	"chaosctl/cluster/labs/sandboxlab"
 	"chaosctl/cluster/sandbox"
-	"chaosctl/internal/cluster/hostlab"
-	"chaosctl/internal/cluster/sandboxlab"
+	"chaosctl/cluster/systems/aimemory"
 	"chaosctl/runner/cycle"
 )
 

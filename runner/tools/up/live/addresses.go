@@ -9,7 +9,7 @@ import (
 	"strconv"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/cluster/sandboxlab"
+	"chaosctl/cluster/labs/sandboxlab"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/tools/up/api"
 )

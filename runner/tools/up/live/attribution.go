@@ -7,7 +7,7 @@ import (
 	"maps"
 	"slices"
 
-	"chaosctl/internal/cluster/sandboxlab"
+	"chaosctl/cluster/labs/sandboxlab"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/runner/injection"
 )

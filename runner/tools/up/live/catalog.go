@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"chaosctl/cluster/lab"
+	"chaosctl/cluster/labs/plainlab"
+	"chaosctl/cluster/labs/sandboxlab"
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/cluster/plainlab"
-	"chaosctl/internal/cluster/sandboxlab"
 	"chaosctl/metrics/history"
 	"chaosctl/runner"
 	"chaosctl/runner/injection"

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/cluster/sandboxlab"
+	"chaosctl/cluster/labs/sandboxlab"
+	"chaosctl/faults/proxy"
 	"chaosctl/internal/sys/filetree"
-	"chaosctl/internal/sys/proxy"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/runner/cycle"
 	"chaosctl/runner/injection"

@@ -14,9 +14,9 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
+	"chaosctl/cluster/process/lifecycle"
 	"chaosctl/internal/metrics/owed"
 	"chaosctl/internal/sys/joined"
-	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/cycle"

@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"chaosctl/cluster/lab"
+	"chaosctl/cluster/process/lifecycle"
+	"chaosctl/cluster/sqlstate"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/sys/filetree"
 	"chaosctl/internal/sys/joined"
-	"chaosctl/internal/sys/lifecycle"
-	"chaosctl/internal/sys/sqlstate"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/leases"
 )

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"chaosctl/internal/sys/durable"
+	"chaosctl/cluster/disk/durable"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/injection"
 	"chaosctl/runner/profiler"

@@ -1,0 +1,33 @@
+package proxy_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"chaosctl/faults/proxy"
+)
+
+func TestLogHasTheKeysAndTheFateOfEachRequest(t *testing.T) {
+	p := newProvider(t)
+	p.BeginLog()
+	p.apply(proxy.Rule{Outcome: proxy.ResponseLost, Count: 1})
+	for _, key := range []string{"chaos-c1.1", "chaos-c1.2"} {
+		c := p.send(t, "POST /charges/7 HTTP/1.1\r\nHost: x\r\nContent-Length: 10\r\n\r\n"+key)
+		succeeds(c)
+		c.Close()
+	}
+	p.Close()
+	var got []string
+	for _, l := range p.EndLog() {
+		got = append(got, fmt.Sprintf("%s %v %q %q %v", l.Name, l.Keys, l.Response, l.Outcome, l.Ended.IsZero()))
+	}
+	want := []string{`POST /charges/* [chaos-c1.1] "" "response lost" false`, `POST /charges/* [chaos-c1.2] "ok" "" false`}
+	if !slices.Equal(got, want) {
+		t.Errorf("the log has %q, want %q", got, want)
+	}
+	p.BeginLog()
+	if later := p.EndLog(); len(later) > 0 {
+		t.Errorf("the next log begins with %+v", later)
+	}
+}
