@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"chaosctl/internal/metrics/harshness"
+	"chaosctl/metrics/harshness"
 	"chaosctl/metrics/history"
 )
 

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"chaosctl/internal/metrics/problem"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/problem"
 )
 
 // chainWith returns a cycle in which any of up to two faults may have broken some invariants.

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"chaosctl/internal/metrics/excerpt"
-	"chaosctl/internal/metrics/harshness"
+	"chaosctl/metrics/excerpt"
+	"chaosctl/metrics/harshness"
 	"chaosctl/metrics/history"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"chaosctl/internal/input/faultexpr"
-	"chaosctl/internal/metrics/harshness"
+	"chaosctl/metrics/harshness"
 	"chaosctl/metrics/history"
 )
 

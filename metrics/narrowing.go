@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"chaosctl/internal/metrics/harshness"
+	"chaosctl/metrics/harshness"
 	"chaosctl/metrics/history"
 )
 

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"chaosctl/internal/input/storedfile"
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/model"
+	"chaosctl/metrics/profile"
 )
 
 // Schema names the kind of the JSON files of a campaign.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/profile"
 )
 
 // Prefixes of the elements of Record.Reached.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"chaosctl/internal/metrics/profile"
+	"chaosctl/metrics/profile"
 )
 
 // applySurvey adds what follows from the survey with which a search has opened, if it has one.

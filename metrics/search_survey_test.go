@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/profile"
 )
 
 func TestSearchThatHitNoRequestIsInconclusive(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"chaosctl/internal/metrics/profile"
+	"chaosctl/metrics/profile"
 )
 
 // TargetSummary counts the places where a search has meant to break the service.

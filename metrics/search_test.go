@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/profile"
 )
 
 // generatedCycles returns passes on clusters of ten cycles each.

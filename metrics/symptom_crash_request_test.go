@@ -4,9 +4,9 @@ import (
 	"testing"
 	"time"
 
-	"chaosctl/internal/metrics/problem"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/problem"
 )
 
 // crash lets the API exit after the last operation. The function may be empty.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"chaosctl/internal/metrics/harshness"
+	"chaosctl/metrics/harshness"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/model"
 )

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"chaosctl/internal/metrics/problem"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/problem"
 )
 
 // bank builds the history of an API with a database. Each second has one operation, with one change that is named after it.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"chaosctl/internal/metrics/problem"
 	"chaosctl/metrics"
+	"chaosctl/metrics/problem"
 )
 
 // titledFailures returns the failures that fail a campaign. Errors and inconclusive results have no titles.

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"chaosctl/internal/input/clip"
-	"chaosctl/internal/metrics/problem"
 	"chaosctl/metrics"
+	"chaosctl/metrics/problem"
 	"chaosctl/reports/internal/repetition"
 )
 

@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"chaosctl/internal/input/faultexpr"
-	"chaosctl/internal/metrics/problem"
 	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
+	"chaosctl/metrics/problem"
 	"chaosctl/reports/internal/known"
 	"chaosctl/reports/internal/screen"
 )

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"chaosctl/internal/metrics/problem"
 	"chaosctl/metrics"
+	"chaosctl/metrics/problem"
 	"chaosctl/reports/internal/screen"
 )
 

@@ -9,9 +9,9 @@ import (
 
 	"github.com/mattn/go-runewidth"
 
-	"chaosctl/internal/metrics/problem"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/problem"
 	"chaosctl/reports"
 )
 

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/metrics"
+	"chaosctl/metrics/profile"
 	"chaosctl/runner/event"
 )
 

@@ -4,10 +4,10 @@ import (
 	"encoding/json"
 	"time"
 
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/profile"
 	"chaosctl/runner/search"
 )
 

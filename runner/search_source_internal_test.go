@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"chaosctl/faults"
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/metrics"
+	"chaosctl/metrics/profile"
 	"chaosctl/runner/schedule"
 	"chaosctl/runner/search"
 )

@@ -7,12 +7,12 @@ import (
 	"slices"
 	"time"
 
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/filetree"
 	"chaosctl/internal/sys/subid"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/profile"
 	"chaosctl/runner/cycle"
 	"chaosctl/runner/schedule"
 	"chaosctl/runner/search"

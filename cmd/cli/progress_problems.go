@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"chaosctl/internal/metrics/problem"
 	"chaosctl/metrics"
+	"chaosctl/metrics/problem"
 	"chaosctl/reports"
 )
 

@@ -3,8 +3,8 @@ package check
 import (
 	"slices"
 
-	"chaosctl/internal/metrics/growth"
 	"chaosctl/metrics"
+	"chaosctl/metrics/growth"
 	"chaosctl/metrics/internal/model"
 )
 

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"chaosctl/internal/metrics/problem"
 	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
+	"chaosctl/metrics/problem"
 	"chaosctl/reports"
 	"chaosctl/reports/charts"
 	"chaosctl/reports/internal/known"

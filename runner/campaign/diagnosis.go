@@ -8,8 +8,8 @@ import (
 	"strconv"
 
 	"chaosctl/faults/fault"
-	"chaosctl/internal/metrics/harshness"
 	"chaosctl/metrics"
+	"chaosctl/metrics/harshness"
 	"chaosctl/reports"
 	"chaosctl/runner/event"
 	"chaosctl/runner/reproducer"

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"chaosctl/internal/input/faultexpr"
-	"chaosctl/internal/metrics/harshness"
 	"chaosctl/metrics"
+	"chaosctl/metrics/harshness"
 	"chaosctl/metrics/history"
 	"chaosctl/reports"
 	"chaosctl/runner/reproducer"

@@ -4,7 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"chaosctl/internal/metrics/profile"
+	"chaosctl/metrics/profile"
 )
 
 const (

@@ -10,9 +10,9 @@ import (
 	"chaosctl/cluster/hook/callhook"
 	"chaosctl/cluster/hook/diskcalls"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/profile"
 )
 
 // The notes about a failure that needs a hook of chaosctl, and so is not that of the service.

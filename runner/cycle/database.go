@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"chaosctl/cluster/sqlstate"
-	"chaosctl/internal/metrics/harshness"
 	"chaosctl/internal/sys/portguard"
+	"chaosctl/metrics/harshness"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/clients"
 	"chaosctl/runner/effects"

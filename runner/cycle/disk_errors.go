@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"chaosctl/internal/metrics/owed"
 	"chaosctl/internal/sys/joined"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/owed"
 )
 
 // loadAfterDiskError is how long clients go on between a disk error and the restart. A node that ignores the error gets the chance

@@ -5,8 +5,8 @@ import (
 	"sync"
 
 	"chaosctl/faults/fault"
-	"chaosctl/internal/metrics/owed"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/owed"
 	"chaosctl/runner/injection"
 )
 

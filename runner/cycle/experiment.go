@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"chaosctl/faults/fault"
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/profile"
 	"chaosctl/runner/schedule"
 )
 

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"chaosctl/internal/input/faultexpr"
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/profile"
 	"chaosctl/runner/profiler"
 )
 

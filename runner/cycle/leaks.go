@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"chaosctl/internal/metrics/growth"
 	"chaosctl/internal/sys/wait"
+	"chaosctl/metrics/growth"
 	"chaosctl/runner/clients"
 )
 

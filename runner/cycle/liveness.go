@@ -9,9 +9,9 @@ import (
 	"sync"
 	"time"
 
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/profile"
 	"chaosctl/runner/clients"
 	"chaosctl/runner/liveness"
 	"chaosctl/runner/load"

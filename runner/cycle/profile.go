@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/profile"
 	"chaosctl/runner/profiler"
 )
 

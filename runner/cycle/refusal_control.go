@@ -8,10 +8,10 @@ import (
 	"slices"
 	"time"
 
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/sys/filetree"
 	"chaosctl/internal/sys/subid"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/profile"
 	"chaosctl/runner/event"
 	"chaosctl/runner/liveness"
 )

@@ -6,9 +6,9 @@ import (
 
 	"chaosctl/cluster/hook/callhook"
 	"chaosctl/cluster/hook/diskcalls"
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/sys/privatetmp"
 	"chaosctl/metrics"
+	"chaosctl/metrics/profile"
 	"chaosctl/runner/event"
 )
 

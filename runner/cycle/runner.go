@@ -9,11 +9,11 @@ import (
 	"strings"
 	"time"
 
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/sys/filetree"
 	"chaosctl/metrics"
 	"chaosctl/metrics/check"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/profile"
 	"chaosctl/runner/event"
 	"chaosctl/runner/schedule"
 )

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/metrics"
+	"chaosctl/metrics/profile"
 	"chaosctl/runner/load"
 	"chaosctl/runner/load/application"
 	"chaosctl/runner/search"

@@ -8,8 +8,8 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/metrics/owed"
 	"chaosctl/internal/sys/wait"
+	"chaosctl/metrics/owed"
 	"chaosctl/runner/leases"
 )
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/sys/wait"
+	"chaosctl/metrics/profile"
 	"chaosctl/runner/clients"
 	"chaosctl/runner/profiler"
 	"chaosctl/runner/schedule"

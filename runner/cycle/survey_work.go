@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"chaosctl/internal/metrics/profile"
+	"chaosctl/metrics/profile"
 )
 
 // longestSurveyBacklog bounds the work that a survey gives the workers at once.

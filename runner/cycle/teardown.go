@@ -8,10 +8,10 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/metrics/growth"
 	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/keepdata"
 	"chaosctl/metrics"
+	"chaosctl/metrics/growth"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/injection"
 )

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/metrics/owed"
 	"chaosctl/internal/sys/wait"
+	"chaosctl/metrics/owed"
 	"chaosctl/runner/load"
 )
 

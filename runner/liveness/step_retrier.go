@@ -7,8 +7,8 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/input/message"
-	"chaosctl/internal/metrics/owed"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/owed"
 	"chaosctl/runner/load"
 )
 

@@ -14,8 +14,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/sys/procs"
+	"chaosctl/metrics/profile"
 )
 
 const (

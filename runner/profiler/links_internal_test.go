@@ -8,7 +8,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"chaosctl/internal/metrics/profile"
+	"chaosctl/metrics/profile"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"chaosctl/faults/proxy"
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/sys/protocol"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/profile"
 )
 
 // Mark counts the requests of each link up to a moment.

@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"chaosctl/faults/proxy"
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/sys/protocol"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/profile"
 )
 
 func TestCausedRequestsLeaveOutInvariantsAndTimers(t *testing.T) {

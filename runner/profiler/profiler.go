@@ -13,8 +13,8 @@ import (
 	"chaosctl/cluster/hook/tracer"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/proxy"
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/sys/each"
+	"chaosctl/metrics/profile"
 )
 
 // Profiler observes one cluster, for one or more periods.

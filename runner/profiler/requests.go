@@ -9,10 +9,10 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/proxy"
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/protocol"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/profile"
 )
 
 // WatchRequests records the requests between different roles, if the nodes have yet to start. A decoder must see a whole connection.

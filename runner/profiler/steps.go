@@ -13,10 +13,10 @@ import (
 	"chaosctl/cluster/hook/filecall"
 	"chaosctl/cluster/hook/tracer"
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/profile"
 )
 
 // armTimeout bounds the wait for a tracer. A node goes on without it afterwards.

@@ -10,7 +10,7 @@ import (
 	"chaosctl/faults/fault"
 	"chaosctl/faults/proxy"
 	"chaosctl/internal/input/faultexpr"
-	"chaosctl/internal/metrics/harshness"
+	"chaosctl/metrics/harshness"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/schedule"
 )

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"chaosctl/faults/fault"
-	"chaosctl/internal/metrics/profile"
+	"chaosctl/metrics/profile"
 )
 
 // addCaller adds the faults on the node that waits for a response.

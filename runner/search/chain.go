@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"chaosctl/internal/metrics/profile"
+	"chaosctl/metrics/profile"
 	"chaosctl/runner/schedule"
 )
 

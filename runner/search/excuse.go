@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"chaosctl/faults/fault"
-	"chaosctl/internal/metrics/harshness"
 	"chaosctl/metrics"
+	"chaosctl/metrics/harshness"
 	"chaosctl/runner/injection"
 	"chaosctl/runner/schedule"
 )

@@ -7,9 +7,9 @@ import (
 
 	"chaosctl/faults/fault"
 	"chaosctl/internal/input/faultexpr"
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/profile"
 	"chaosctl/runner/cycle"
 )
 

@@ -12,10 +12,10 @@ import (
 
 	"chaosctl/faults"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/profile"
 	"chaosctl/runner/cycle"
 	"chaosctl/runner/schedule"
 	"chaosctl/runner/search"

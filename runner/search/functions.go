@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"chaosctl/faults/fault"
-	"chaosctl/internal/metrics/profile"
+	"chaosctl/metrics/profile"
 )
 
 // workTime is how long each kind of work gets to reach its functions.

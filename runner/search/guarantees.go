@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"chaosctl/faults/fault"
-	"chaosctl/internal/metrics/owed"
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/owed"
+	"chaosctl/metrics/profile"
 )
 
 const (

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"chaosctl/faults/fault"
-	"chaosctl/internal/metrics/profile"
+	"chaosctl/metrics/profile"
 	"chaosctl/runner/schedule"
 )
 

@@ -7,9 +7,9 @@ import (
 
 	"chaosctl/faults/fault"
 	"chaosctl/internal/input/faultexpr"
-	"chaosctl/internal/metrics/owed"
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/metrics"
+	"chaosctl/metrics/owed"
+	"chaosctl/metrics/profile"
 	"chaosctl/runner/schedule"
 )
 

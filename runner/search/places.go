@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"chaosctl/cluster/hook/filecall"
-	"chaosctl/internal/metrics/profile"
+	"chaosctl/metrics/profile"
 )
 
 // places turns profiles into targets. It remembers the places that it has seen, so that each adds its targets once.

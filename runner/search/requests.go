@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"chaosctl/faults/fault"
-	"chaosctl/internal/metrics/profile"
+	"chaosctl/metrics/profile"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"chaosctl/internal/metrics/profile"
+	"chaosctl/metrics/profile"
 )
 
 func TestRequestGetsOnlyTheErrorsOfItsProfile(t *testing.T) {

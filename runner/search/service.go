@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"chaosctl/faults/fault"
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/profile"
 	"chaosctl/runner/schedule"
 )
 

@@ -2,7 +2,7 @@ package search
 
 import (
 	"chaosctl/faults/fault"
-	"chaosctl/internal/metrics/owed"
+	"chaosctl/metrics/owed"
 )
 
 // addFailoverAfter repeats the target of a silent fault on a follower. The leader then stays away until another one serves. Followers

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/metrics"
+	"chaosctl/metrics/profile"
 )
 
 // speed holds the measured times of a service.

@@ -8,7 +8,7 @@ import (
 
 	"chaosctl/cluster/hook/filecall"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/metrics/profile"
+	"chaosctl/metrics/profile"
 	"chaosctl/runner/schedule"
 )
 

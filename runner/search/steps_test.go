@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"chaosctl/internal/metrics/profile"
+	"chaosctl/metrics/profile"
 )
 
 func TestEveryTargetGetsATry(t *testing.T) {

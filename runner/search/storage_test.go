@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/metrics"
+	"chaosctl/metrics/profile"
 	"chaosctl/runner/search"
 )
 

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/metrics"
+	"chaosctl/metrics/profile"
 )
 
 const (

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"chaosctl/internal/input/faultexpr"
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/metrics"
+	"chaosctl/metrics/profile"
 	"chaosctl/runner/schedule"
 	"chaosctl/runner/search"
 )

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"chaosctl/faults/fault"
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/sys/each"
+	"chaosctl/metrics/profile"
 	"chaosctl/runner/schedule"
 )
 

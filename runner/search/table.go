@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"chaosctl/internal/metrics/profile"
+	"chaosctl/metrics/profile"
 )
 
 // priority orders the first tries of targets; the highest comes first. target.urgency says when a target loses its priority.

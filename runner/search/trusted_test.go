@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/profile"
 	"chaosctl/runner/search"
 )
 

@@ -50,7 +50,7 @@ func frameworkLayers() []layer {
 		{"core", packages{"runner"}},
 		{"hosts", packages{"cluster/hosts/agent", "cluster/hosts/attach", "cluster/hosts/ssh"}},
 		{"foundation", append(interfaces(), "internal/sys", "cluster/sandbox")},
-		{"verdicts", packages{"metrics", "internal/metrics"}},
+		{"verdicts", packages{"metrics", "metrics"}},
 		{"basics", basics()},
 	}
 }
@@ -98,7 +98,7 @@ func restrictions() []restriction {
 	const usesPublicAPI = "built-ins use the public API, as the code of users does"
 	return []restriction{
 		{of: packages{"cmd"}, only: packages{root, "runner/natsengine", "server/cli"}, reason: "main only calls a command line"},
-		{of: packages{"reports"}, only: append(basics(), "reports", "metrics", "internal/metrics/problem"), reason: "a report depends only on stored files"},
+		{of: packages{"reports"}, only: append(basics(), "reports", "metrics", "metrics/problem"), reason: "a report depends only on stored files"},
 		{of: packages{"faults"}, except: packages{"faults/."}, only: publicAnd("faults/internal", "internal/sys"), reason: usesPublicAPI},
 		{
 			of:   packages{"cluster"},

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"chaosctl/internal/metrics/problem"
 	"chaosctl/metrics"
+	"chaosctl/metrics/problem"
 	"chaosctl/runner/reproducer"
 	"chaosctl/test/needs"
 )

@@ -3,8 +3,8 @@ package model
 import (
 	"slices"
 
-	"chaosctl/internal/metrics/owed"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/owed"
 )
 
 // RestartAfterDiskError is the statement of a description that lets a node refuse requests after an error of its disk.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"chaosctl/internal/metrics/owed"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/owed"
 )
 
 // Events finds the events of a cycle that put a promise to the test.

@@ -1,8 +1,8 @@
 package model
 
 import (
-	"chaosctl/internal/metrics/growth"
 	"chaosctl/internal/sys/each"
+	"chaosctl/metrics/growth"
 )
 
 // Leaks returns the rises of resource usage that have no excuse.

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"chaosctl/internal/metrics/owed"
 	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/owed"
 )
 
 // duty is an interval in which the same nodes owed service.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"chaosctl/internal/metrics/harshness"
 	"chaosctl/internal/sys/each"
+	"chaosctl/metrics/harshness"
 	"chaosctl/metrics/history"
 )
 

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"chaosctl/internal/metrics/owed"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/owed"
 )
 
 // isRecycling reports whether a process ended cleanly so that its restart policy replaces it, as workers do after a batch.

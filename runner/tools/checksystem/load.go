@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/profile"
 	"chaosctl/runner/cycle"
 	"chaosctl/runner/load"
 	"chaosctl/runner/profiler"

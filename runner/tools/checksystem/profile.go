@@ -12,9 +12,9 @@ import (
 
 	"chaosctl/cluster/hook/filecall"
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/sys/symbols"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/profile"
 	"chaosctl/runner/profiler"
 )
 

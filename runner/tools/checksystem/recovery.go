@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/metrics/owed"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/owed"
 	"chaosctl/runner/cycle"
 )
 

@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"chaosctl/internal/input/secret"
-	"chaosctl/internal/metrics/profile"
 	"chaosctl/metrics"
 	"chaosctl/metrics/check"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/profile"
 	"chaosctl/runner/cycle"
 	"chaosctl/runner/cycle/output"
 	"chaosctl/runner/event"

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"chaosctl/internal/metrics/harshness"
 	"chaosctl/metrics"
+	"chaosctl/metrics/harshness"
 )
 
 // Problem is a group of failures that one fix is likely to end.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"chaosctl/internal/metrics/excerpt"
+	"chaosctl/metrics/excerpt"
 	"chaosctl/metrics/history"
 )
 

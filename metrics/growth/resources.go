@@ -4,8 +4,8 @@ import (
 	"net/http"
 	"slices"
 
-	"chaosctl/internal/metrics/owed"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/owed"
 )
 
 // Resource is something that a node may leak.

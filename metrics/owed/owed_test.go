@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"chaosctl/internal/metrics/owed"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/owed"
 )
 
 func store(nodes, copies int) *history.History {
