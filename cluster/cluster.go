@@ -9,8 +9,8 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"chaosctl/internal/sys/joined"
-	"chaosctl/internal/sys/nodelog"
+	"chaosctl/internal/files/nodelog"
+	"chaosctl/internal/stdlib/joined"
 	"chaosctl/metrics/history"
 )
 

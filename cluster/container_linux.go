@@ -17,9 +17,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster/process/lifecycle"
-	"chaosctl/internal/sys/cgroup"
-	"chaosctl/internal/sys/procs"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/linux/cgroup"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // container is the state of a run whose command hands over to a container: see lifecycle.HandoverVariable. The command has ended

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"io"
 
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // launchedRun is a run that need not be ready yet.

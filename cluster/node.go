@@ -12,9 +12,9 @@ import (
 	"syscall"
 
 	"chaosctl/cluster/process/lifecycle"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/nodelog"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/files/nodelog"
+	"chaosctl/internal/stdlib/each"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // Node is one member of a cluster. It is safe for concurrent use.

@@ -12,7 +12,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/sandbox"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
 )
 
 func awaitReaped(t *testing.T, pid int) {

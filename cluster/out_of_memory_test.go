@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"chaosctl/internal/sys/cgroup"
+	"chaosctl/internal/linux/cgroup"
 	"chaosctl/test/freeport"
 )
 

@@ -15,10 +15,10 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/cgroup"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/procs"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/linux/cgroup"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/stdlib/each"
+	"chaosctl/internal/stdlib/wait"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"syscall"
 
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // Run is one run of a node.

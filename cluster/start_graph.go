@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"chaosctl/cluster/process/lifecycle"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // headStart bounds the wait for the events that a unit only prefers. Docker starts containers more slowly, and files rely on that.

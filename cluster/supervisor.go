@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"chaosctl/cluster/process/lifecycle"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // cleanExit is the Status of an exit that is no failure.

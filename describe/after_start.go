@@ -7,7 +7,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/describe/internal/request"
-	"chaosctl/internal/sys/joined"
+	"chaosctl/internal/stdlib/joined"
 )
 
 var _ cluster.StartHooks = (*adapter)(nil)

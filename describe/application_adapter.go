@@ -14,7 +14,7 @@ import (
 	"chaosctl/describe/internal/jq"
 	"chaosctl/describe/internal/login"
 	"chaosctl/describe/internal/request"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/runner/load"
 	"chaosctl/runner/load/application"
 )

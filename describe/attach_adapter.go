@@ -15,7 +15,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/hosts/attach"
 	"chaosctl/describe/internal/request"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 
 	"chaosctl/cluster/hosts/attach"
 	"chaosctl/describe/internal/expand"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 )
 
 // composeSelection takes the nodes from a running project of Docker Compose.

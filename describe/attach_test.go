@@ -19,7 +19,7 @@ import (
 	"chaosctl/cluster/hosts/attach"
 	"chaosctl/cluster/system"
 	"chaosctl/describe"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 )
 
 const keyOperations = "write: {request: 'PUT /{{.Key}}'}\nread_all: {request: GET /}\n"

@@ -8,7 +8,7 @@ import (
 
 	"chaosctl/describe/internal/request"
 	"chaosctl/describe/internal/suggest"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/history"
 )
 

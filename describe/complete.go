@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 
 	"chaosctl/describe/internal/expand"
-	"chaosctl/internal/sys/privatetmp"
+	"chaosctl/internal/linux/privatetmp"
 )
 
 // complete sets defaults and finds the mistakes in a definition.

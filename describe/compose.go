@@ -11,7 +11,7 @@ import (
 	"chaosctl/cluster/system"
 	"chaosctl/describe/internal/compose"
 	"chaosctl/internal/input/secret"
-	"chaosctl/internal/sys/joined"
+	"chaosctl/internal/stdlib/joined"
 )
 
 // composeSection names the Compose files whose services become roles. A text alone is one file.

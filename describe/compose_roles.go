@@ -12,7 +12,7 @@ import (
 	"chaosctl/describe/internal/compose"
 	"chaosctl/describe/internal/suggest"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/history"
 )
 

@@ -11,7 +11,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/process/container"
 	"chaosctl/describe/internal/request"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
 )
 
 // containerStates holds the state of the containers of one cluster, which outlasts their runs. It is safe for concurrent use.

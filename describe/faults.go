@@ -11,7 +11,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/describe/internal/expand"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 )
 
 // describedFault is a fault that consists of three steps.

@@ -11,7 +11,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/describe"
-	"chaosctl/internal/sys/filetree"
+	"chaosctl/internal/files/filetree"
 )
 
 // withInit notes each run of init, which fails at its end while the file fail exists.

@@ -16,7 +16,7 @@ import (
 	"chaosctl/describe/internal/request"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/input/textfile"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
 )
 

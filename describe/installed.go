@@ -17,7 +17,7 @@ import (
 	"chaosctl/cluster/system"
 	"chaosctl/cluster/systems/database"
 	"chaosctl/cluster/systems/postgres"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 )
 
 // The values of the key system.

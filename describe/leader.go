@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/sys/joined"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/joined"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // leaderFinder asks the nodes for their leader.

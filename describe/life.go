@@ -13,8 +13,8 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/process/container"
 	"chaosctl/describe/internal/expand"
-	"chaosctl/internal/sys/filetree"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/files/filetree"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
 )
 

@@ -26,7 +26,7 @@ import (
 	"chaosctl/describe/internal/expand"
 	"chaosctl/describe/internal/login"
 	"chaosctl/describe/internal/request"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load/application"
 )

@@ -12,7 +12,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/internal/input/bounded"
 	"chaosctl/internal/input/unreadable"
-	"chaosctl/internal/sys/exchange"
+	"chaosctl/internal/network/exchange"
 	"chaosctl/runner/load/application"
 )
 

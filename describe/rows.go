@@ -12,7 +12,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/describe/internal/request"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // separator ends the namespace in a key of the service, which has no namespaces.

@@ -7,7 +7,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/sqlstate"
 	"chaosctl/cluster/systems/database"
-	"chaosctl/internal/sys/userenv"
+	"chaosctl/internal/linux/userenv"
 )
 
 var _ sqlstate.Provider = (*adapter)(nil)

@@ -14,7 +14,7 @@ import (
 	"chaosctl/cluster/process/container"
 	"chaosctl/describe/internal/expand"
 	"chaosctl/describe/internal/request"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/history"
 )
 

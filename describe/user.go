@@ -10,8 +10,8 @@ import (
 	"syscall"
 
 	"chaosctl/describe/internal/expand"
-	"chaosctl/internal/sys/procs"
-	"chaosctl/internal/sys/runas"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/linux/runas"
 )
 
 // findUser looks up a name or a number. A number needs no account.

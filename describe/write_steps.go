@@ -9,7 +9,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/describe/internal/expand"
 	"chaosctl/describe/internal/request"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // pollInterval is the time between two attempts of a step that waits for the result of a write.

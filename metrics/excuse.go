@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/model"
 )

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 )
 
 // maxListedCycles is the number of cycles that a sentence lists.

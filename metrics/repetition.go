@@ -3,7 +3,7 @@ package metrics
 import (
 	"fmt"
 
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 )
 
 // Purpose says why a cycle repeats a failure. It is empty for the cycles of a search and of named faults.

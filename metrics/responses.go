@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/history"
 )
 

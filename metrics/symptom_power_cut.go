@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"chaosctl/internal/input/message"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/model"
 )

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics"
 	"chaosctl/reports/internal/repetition"
 )

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"chaosctl/internal/input/storedfile"
-	"chaosctl/internal/sys/buildinfo"
+	"chaosctl/internal/stdlib/buildinfo"
 )
 
 // Keys that every stored file has.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics"
 )
 

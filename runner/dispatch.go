@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"chaosctl/internal/sys/buildinfo"
+	"chaosctl/internal/stdlib/buildinfo"
 	"chaosctl/metrics"
 	"chaosctl/runner/event"
 )

@@ -8,7 +8,7 @@ import (
 
 	"chaosctl/cluster/process/image"
 	"chaosctl/cluster/system"
-	"chaosctl/internal/sys/subid"
+	"chaosctl/internal/linux/subid"
 )
 
 // ImageUpgrade names the image that an upgrade replaces, and the next one.

@@ -5,7 +5,7 @@ import (
 	"context"
 	"time"
 
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/runner/event"
 )
 

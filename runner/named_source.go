@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics"
 )
 

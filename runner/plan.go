@@ -12,7 +12,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/process/usage"
 	"chaosctl/cluster/system"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/check"
 	"chaosctl/runner/cycle"
 	"chaosctl/runner/schedule"

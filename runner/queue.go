@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics"
 	"chaosctl/runner/event"
 )

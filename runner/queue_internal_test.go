@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"chaosctl/faults"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"

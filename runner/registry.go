@@ -13,7 +13,7 @@ import (
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/input/reserved"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/check"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/action"

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"time"
 
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/profile"

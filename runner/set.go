@@ -12,7 +12,7 @@ import (
 
 	"chaosctl/cluster/system"
 	"chaosctl/internal/input/secret"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 )
 
 // SystemSettings returns the value of every setting of a system: the one that is set, or else its default. The error joins a

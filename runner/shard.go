@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/filetree"
-	"chaosctl/internal/sys/subid"
+	"chaosctl/internal/files/filetree"
+	"chaosctl/internal/linux/subid"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/profile"

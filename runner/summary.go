@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/buildinfo"
+	"chaosctl/internal/stdlib/buildinfo"
 	"chaosctl/metrics"
 	"chaosctl/runner/event"
 )

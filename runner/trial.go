@@ -7,7 +7,7 @@ import (
 	"math"
 	"time"
 
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics"
 	"chaosctl/runner/event"
 	"chaosctl/runner/repeat"

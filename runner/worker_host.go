@@ -11,7 +11,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/process/child"
-	"chaosctl/internal/sys/subid"
+	"chaosctl/internal/linux/subid"
 	"chaosctl/runner/event"
 )
 

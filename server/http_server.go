@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"chaosctl/internal/sys/owner"
+	"chaosctl/internal/network/owner"
 	"chaosctl/server/internal/access"
 	"chaosctl/server/internal/httpapi"
 )

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"chaosctl/internal/input/bounded"
-	"chaosctl/internal/sys/throttle"
+	"chaosctl/internal/network/throttle"
 )
 
 // connectTimeout bounds one attempt to connect, which takes microseconds on a working host.

@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/portguard"
+	"chaosctl/internal/network/portguard"
 )
 
 // maxIdleConnections is the number of connections kept open to each node.

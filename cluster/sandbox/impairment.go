@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"chaosctl/internal/sys/nfqueue"
+	"chaosctl/internal/network/nfqueue"
 )
 
 // Link is one direction between two nodes: the packets that From sends to To.

@@ -18,8 +18,8 @@ import (
 	"github.com/vishvananda/netns"
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/nfqueue"
-	"chaosctl/internal/sys/redirect"
+	"chaosctl/internal/network/nfqueue"
+	"chaosctl/internal/network/redirect"
 )
 
 // Intercept redirects the TCP connections that a node opens to other nodes. The function handle gets each of them, the

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 )
 
 // An interception runs in the namespace of the node that connects, so its kernel acknowledges data that has crossed no link. A client

@@ -13,8 +13,8 @@ import (
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/procs"
-	"chaosctl/internal/sys/sandboxnet"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/network/sandboxnet"
 )
 
 // maxNodes is the number of host addresses, without the address of the clients.

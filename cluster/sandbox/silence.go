@@ -12,8 +12,8 @@ import (
 
 	"github.com/vishvananda/netlink"
 
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/silence"
+	"chaosctl/internal/network/silence"
+	"chaosctl/internal/stdlib/each"
 )
 
 // silenceChain drops the packets of connections that have ended silently. It is rewritten as a whole.

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
 )
 
 var errClosed = errors.New("the network is closed")

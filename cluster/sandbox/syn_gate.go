@@ -13,8 +13,8 @@ import (
 	"golang.org/x/net/ipv4"
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/nfqueue"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/network/nfqueue"
+	"chaosctl/internal/stdlib/wait"
 )
 
 const (

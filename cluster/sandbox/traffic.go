@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/nfqueue"
+	"chaosctl/internal/network/nfqueue"
+	"chaosctl/internal/stdlib/each"
 )
 
 // PortRange is the TCP and UDP ports from First to Last.

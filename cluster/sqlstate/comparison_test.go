@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 )
 
 // stateOf takes tables such as "accounts id# balance$ | 1 100 | 2 NULL". A # marks a generated key, and a $ a number.

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 )
 
 // connection is a session with one server. In PostgreSQL, it sees one database.

@@ -4,7 +4,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"chaosctl/internal/cli/appdoc"
-	"chaosctl/internal/sys/buildinfo"
+	"chaosctl/internal/stdlib/buildinfo"
 )
 
 func newApp(env Env) *cli.App {

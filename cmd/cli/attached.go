@@ -13,7 +13,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"chaosctl/cluster/hosts/attach"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/reports"
 	"chaosctl/runner/campaign"
 )

@@ -8,7 +8,7 @@ import (
 
 	"chaosctl/cluster/system/guarantee"
 	"chaosctl/internal/cli/appdoc"
-	"chaosctl/internal/sys/buildinfo"
+	"chaosctl/internal/stdlib/buildinfo"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/jepsen"
 	"chaosctl/runner/campaign"

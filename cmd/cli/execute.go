@@ -14,7 +14,7 @@ import (
 
 	"chaosctl/cluster/lab/feature"
 	"chaosctl/cluster/process/child"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/runner"
 	"chaosctl/runner/campaign"
 	"chaosctl/runner/tools/crashcommand"

@@ -14,7 +14,7 @@ import (
 
 	"chaosctl/internal/cli/termtext"
 	"chaosctl/internal/input/secret"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/reports"

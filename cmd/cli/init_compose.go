@@ -6,7 +6,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"chaosctl/describe"
-	"chaosctl/internal/sys/joined"
+	"chaosctl/internal/stdlib/joined"
 )
 
 // initFromCompose also writes the description of a file with refused keys, because the user resolves those there.

@@ -16,7 +16,7 @@ import (
 
 	"chaosctl/internal/cli/termtext"
 	"chaosctl/internal/input/faultexpr"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/campaign"

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"chaosctl/internal/cli/termtext"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics"
 	"chaosctl/reports"
 	"chaosctl/runner"

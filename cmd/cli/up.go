@@ -20,7 +20,7 @@ import (
 
 	"chaosctl/cluster/hook/confine"
 	"chaosctl/internal/cli/termtext"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/runner"
 	"chaosctl/runner/campaign"
 	"chaosctl/runner/catalog"

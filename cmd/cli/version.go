@@ -3,7 +3,7 @@ package cli
 import (
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/sys/buildinfo"
+	"chaosctl/internal/stdlib/buildinfo"
 )
 
 func versionCommand(env Env) *cli.Command {

@@ -14,7 +14,7 @@ import (
 	"chaosctl/cluster/disk/nodedisk"
 	"chaosctl/cluster/disk/simdisk"
 	"chaosctl/cluster/hook/callhook"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
 )
 
 // Shared holds the disks and filters that the faults of one cluster use, and knows what was done with them. The zero value is

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"syscall"
 
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
 )
 

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/history"
 )
 

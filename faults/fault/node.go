@@ -11,7 +11,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // stopTimeout bounds the time until all threads have stopped. A thread stops when it next returns

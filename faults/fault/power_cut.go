@@ -12,7 +12,7 @@ import (
 	"chaosctl/cluster/disk/nodedisk"
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/process/lifecycle"
-	"chaosctl/internal/sys/silence"
+	"chaosctl/internal/network/silence"
 	"chaosctl/metrics/history"
 )
 

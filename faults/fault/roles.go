@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/history"
 )
 

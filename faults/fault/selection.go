@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // maxNodes is the highest number of nodes that a NodeSet can name.

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"chaosctl/cluster/process/lifecycle"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/history"
 )
 

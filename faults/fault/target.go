@@ -10,7 +10,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/silence"
+	"chaosctl/internal/network/silence"
 )
 
 // Target gives a fault access to the cluster. A fault may touch nothing else.

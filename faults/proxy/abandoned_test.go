@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"chaosctl/faults/proxy"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 )
 
 func TestStallNoticesACallerThatGivesUp(t *testing.T) {

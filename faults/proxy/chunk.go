@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"chaosctl/internal/sys/protocol"
+	"chaosctl/internal/network/protocol"
 )
 
 // chunk is data that arrived at once, or a piece of that. All its positions count from the start of the data that arrived.

@@ -6,7 +6,7 @@ import (
 	"io"
 	"time"
 
-	"chaosctl/internal/sys/protocol"
+	"chaosctl/internal/network/protocol"
 	"chaosctl/metrics/history"
 )
 

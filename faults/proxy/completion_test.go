@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"chaosctl/faults/proxy"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // site is a real server and client of HTTP/1 or HTTP/2, with a proxy between them.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/protocol"
+	"chaosctl/internal/network/protocol"
+	"chaosctl/internal/stdlib/each"
 )
 
 // Limits of the evidence of a rule.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"chaosctl/internal/sys/protocol"
+	"chaosctl/internal/network/protocol"
 )
 
 // Failure says which requests HTTPError affects, and how.

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"chaosctl/internal/input/opkey"
-	"chaosctl/internal/sys/protocol"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/network/protocol"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // apply gives a request its outcome. The chunk begins with the request or its response, and goes on unless the connection is detached.

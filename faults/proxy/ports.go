@@ -2,7 +2,7 @@ package proxy
 
 import (
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/redirect"
+	"chaosctl/internal/network/redirect"
 )
 
 // leadsTo reports whether the client has connected to one of some ports; the lock of the proxy is held.

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"chaosctl/internal/sys/protocol"
+	"chaosctl/internal/network/protocol"
 )
 
 // Link is one direction between two nodes: the connections that From opens to To.

@@ -3,7 +3,7 @@ package proxy
 import (
 	"slices"
 
-	"chaosctl/internal/sys/protocol"
+	"chaosctl/internal/network/protocol"
 )
 
 // maxHandshake limits the different requests that are kept of the handshake of a connection.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/protocol"
+	"chaosctl/internal/network/protocol"
 )
 
 // Outcome is the effect of a Rule on a request. Histories store it.

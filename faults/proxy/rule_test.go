@@ -16,7 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/faults/proxy"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 )
 
 const (

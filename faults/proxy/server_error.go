@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/protocol"
+	"chaosctl/internal/network/protocol"
+	"chaosctl/internal/stdlib/each"
 )
 
 // A stand-in replaces only a request that the server has not begun to get. So a rule for errors joins the pieces of large requests.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 )
 
 const (

@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"chaosctl/internal/sys/protocol"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/network/protocol"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // request is a request that a client has sent.

@@ -3,7 +3,7 @@ package proxy
 import (
 	"slices"
 
-	"chaosctl/internal/sys/protocol"
+	"chaosctl/internal/network/protocol"
 )
 
 // view returns a chunk with the marks that concern the rule. The same bytes can stand for several requests in two cases.

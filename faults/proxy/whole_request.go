@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"slices"
 
-	"chaosctl/internal/sys/protocol"
+	"chaosctl/internal/network/protocol"
 )
 
 // maxRequestSize limits the data that is received before a request is delivered. Larger requests are delivered unchanged.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"chaosctl/internal/input/clip"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/model"

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/index"

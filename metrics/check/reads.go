@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/model"

@@ -10,7 +10,7 @@ import (
 	"unicode/utf8"
 
 	"chaosctl/internal/input/storedfile"
-	"chaosctl/internal/sys/buildinfo"
+	"chaosctl/internal/stdlib/buildinfo"
 )
 
 // chunkSize is the largest number of operations or observations in a chunk.

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 )
 
 // NodeName returns the identifier of a node in records and file names. People read Roles.Label.

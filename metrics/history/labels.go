@@ -4,7 +4,7 @@ import (
 	"strconv"
 	"strings"
 
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 )
 
 // Label returns the name of a node for people: "db/node3", or "node3" without roles. Identifiers and file names use NodeName.

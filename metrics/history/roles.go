@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 )
 
 // Role is a group of nodes that run the same program.

@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 )
 
 // Newcombe returns the interval of the difference between two probabilities, the first minus the second, for an

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics"
 )
 

@@ -9,7 +9,7 @@ import (
 	"net/http"
 	"strings"
 
-	"chaosctl/internal/sys/owner"
+	"chaosctl/internal/network/owner"
 )
 
 const tokenParameter = "token"

@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"chaosctl/internal/sys/owner"
+	"chaosctl/internal/network/owner"
 	"chaosctl/metrics/check"
 	"chaosctl/reports"
 	"chaosctl/reports/site"

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics"
 	"chaosctl/reports/charts"
 	"chaosctl/reports/internal/repetition"

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"chaosctl/internal/input/faultexpr"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/check"
 )

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"chaosctl/internal/input/secret"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/check"
 )
 

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/runas"
+	"chaosctl/internal/linux/runas"
 )
 
 // fileSystem reaches the files on the host of a node.

@@ -7,7 +7,7 @@ import (
 
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/joined"
+	"chaosctl/internal/stdlib/joined"
 	"chaosctl/runner"
 	"chaosctl/runner/catalog"
 )

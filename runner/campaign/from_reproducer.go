@@ -14,8 +14,8 @@ import (
 
 	"chaosctl/faults/fault"
 	"chaosctl/internal/input/secret"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/joined"
+	"chaosctl/internal/stdlib/each"
+	"chaosctl/internal/stdlib/joined"
 	"chaosctl/reports"
 	"chaosctl/runner"
 	"chaosctl/runner/catalog"

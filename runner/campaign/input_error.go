@@ -3,7 +3,7 @@ package campaign
 import (
 	"fmt"
 
-	"chaosctl/internal/sys/joined"
+	"chaosctl/internal/stdlib/joined"
 )
 
 // InputError is a mistake of the user.

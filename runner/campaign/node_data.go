@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"chaosctl/internal/sys/keepdata"
+	"chaosctl/internal/files/keepdata"
 	"chaosctl/metrics"
 	"chaosctl/reports"
 )

@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/runner"

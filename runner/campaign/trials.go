@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics"
 	"chaosctl/reports"
 	"chaosctl/runner"

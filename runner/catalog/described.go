@@ -13,8 +13,8 @@ import (
 	"chaosctl/faults/fault"
 	"chaosctl/internal/input/textfile"
 	"chaosctl/internal/input/userpath"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/joined"
+	"chaosctl/internal/stdlib/each"
+	"chaosctl/internal/stdlib/joined"
 	"chaosctl/runner"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"chaosctl/cluster/system"
 	"chaosctl/describe"
-	"chaosctl/internal/sys/joined"
+	"chaosctl/internal/stdlib/joined"
 	"chaosctl/runner"
 )
 

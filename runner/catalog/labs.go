@@ -11,7 +11,7 @@ import (
 	"chaosctl/cluster/labs/plainlab"
 	"chaosctl/cluster/labs/sandboxlab"
 	"chaosctl/cluster/sandbox"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
 	"chaosctl/runner"
 )
 

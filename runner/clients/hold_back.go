@@ -4,8 +4,8 @@ import (
 	"context"
 	"sync"
 
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/each"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
 )
 

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 )

@@ -4,7 +4,7 @@ import (
 	"math/bits"
 	"slices"
 
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 )
 
 // InTurns orders points for a sweep that may end at any time. Each distinct call gets a point before any gets a second, and each kind of

@@ -10,8 +10,8 @@ import (
 
 	"chaosctl/cluster/hosts/attach"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/claim"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/linux/claim"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
 )

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"chaosctl/cluster/sqlstate"
-	"chaosctl/internal/sys/portguard"
+	"chaosctl/internal/network/portguard"
 	"chaosctl/metrics/harshness"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/clients"

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"chaosctl/internal/sys/joined"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/joined"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/owed"
 )

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"chaosctl/internal/input/faultexpr"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/profile"
 	"chaosctl/runner/profiler"

@@ -11,7 +11,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/hosts/attach"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
 	"chaosctl/runner/injection"

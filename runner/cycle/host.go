@@ -14,8 +14,8 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
-	"chaosctl/internal/sys/portguard"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/network/portguard"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/runner/event"
 )
 

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"sync"
 
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 )
 
 // lastingFaults holds the faults that stay until the nodes have settled. It is safe for concurrent use.

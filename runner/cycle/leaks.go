@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/growth"
 	"chaosctl/runner/clients"
 )

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/sys/throttle"
+	"chaosctl/internal/network/throttle"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"

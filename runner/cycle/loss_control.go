@@ -10,7 +10,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )

@@ -12,7 +12,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/process/container"
 	"chaosctl/cluster/process/lifecycle"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/injection"
 )

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 )
 
 func closeAfter(c chan struct{}, d time.Duration) *time.Timer {

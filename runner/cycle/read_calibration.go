@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/sys/exchange"
+	"chaosctl/internal/network/exchange"
 	"chaosctl/metrics/history"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/clients"
 	"chaosctl/runner/load"

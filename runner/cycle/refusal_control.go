@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"chaosctl/internal/sys/filetree"
-	"chaosctl/internal/sys/subid"
+	"chaosctl/internal/files/filetree"
+	"chaosctl/internal/linux/subid"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/profile"
 	"chaosctl/runner/event"

@@ -7,7 +7,7 @@ import (
 
 	"chaosctl/faults/fault"
 	"chaosctl/faults/proxy"
-	"chaosctl/internal/sys/silence"
+	"chaosctl/internal/network/silence"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/profiler"
 	"chaosctl/runner/schedule"

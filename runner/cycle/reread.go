@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )

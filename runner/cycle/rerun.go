@@ -6,7 +6,7 @@ import (
 
 	"chaosctl/cluster/hook/callhook"
 	"chaosctl/cluster/hook/diskcalls"
-	"chaosctl/internal/sys/privatetmp"
+	"chaosctl/internal/linux/privatetmp"
 	"chaosctl/metrics"
 	"chaosctl/metrics/profile"
 	"chaosctl/runner/event"

@@ -9,7 +9,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/hosts/attach"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/leases"

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"chaosctl/internal/sys/filetree"
+	"chaosctl/internal/files/filetree"
 	"chaosctl/metrics"
 	"chaosctl/metrics/check"
 	"chaosctl/metrics/history"

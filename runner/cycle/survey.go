@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/profile"
 	"chaosctl/runner/clients"
 	"chaosctl/runner/profiler"

@@ -8,8 +8,8 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/keepdata"
+	"chaosctl/internal/files/keepdata"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/growth"
 	"chaosctl/metrics/history"

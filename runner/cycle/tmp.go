@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/sys/privatetmp"
+	"chaosctl/internal/linux/privatetmp"
 	"chaosctl/metrics"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/input/unreadable"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
 )

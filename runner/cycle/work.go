@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/profile"
 	"chaosctl/runner/clients"

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"chaosctl/cluster/sqlstate"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/each"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load/application"
 )

@@ -11,7 +11,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"chaosctl/internal/sys/filetree"
+	"chaosctl/internal/files/filetree"
 )
 
 // fetch provides the files of a campaign, and returns their paths on this host by those on the coordinator.

@@ -16,7 +16,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"chaosctl/internal/sys/filetree"
+	"chaosctl/internal/files/filetree"
 	"chaosctl/metrics"
 	"chaosctl/runner"
 	"chaosctl/runner/event"

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/runner"
 	"chaosctl/runner/event"
 )

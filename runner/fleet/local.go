@@ -15,7 +15,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/process/child"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/runner/event"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // member is a worker as the coordinator knows it.

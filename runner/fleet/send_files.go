@@ -16,8 +16,8 @@ import (
 	"strings"
 
 	"chaosctl/cluster/process/image"
+	"chaosctl/internal/files/filetree"
 	"chaosctl/internal/input/secret"
-	"chaosctl/internal/sys/filetree"
 	"chaosctl/runner"
 )
 

@@ -17,7 +17,7 @@ import (
 
 	"chaosctl/cluster/process/child"
 	"chaosctl/internal/input/secret"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/runner"
 	"chaosctl/runner/event"
 )

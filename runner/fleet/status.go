@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // Status is the state of an engine.

@@ -15,7 +15,7 @@ import (
 
 	"chaosctl/cluster/process/child"
 	"chaosctl/cluster/process/image"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics"
 	"chaosctl/runner"
 	"chaosctl/runner/event"

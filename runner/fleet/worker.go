@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"chaosctl/internal/input/secret"
-	"chaosctl/internal/sys/buildinfo"
+	"chaosctl/internal/stdlib/buildinfo"
 	"chaosctl/metrics"
 )
 

@@ -17,7 +17,7 @@ import (
 	"chaosctl/cluster/hook/callhook"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/history"
 )
 

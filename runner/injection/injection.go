@@ -11,7 +11,7 @@ import (
 
 	"chaosctl/faults/fault"
 	"chaosctl/internal/input/clip"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/history"
 )
 

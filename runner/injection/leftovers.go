@@ -12,7 +12,7 @@ import (
 
 	"chaosctl/faults/fault"
 	"chaosctl/internal/input/clip"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/cgroup"
+	"chaosctl/internal/linux/cgroup"
 	"chaosctl/metrics/history"
 )
 

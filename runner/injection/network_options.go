@@ -6,7 +6,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/silence"
+	"chaosctl/internal/network/silence"
 )
 
 func lacks(c lab.Capability) error {

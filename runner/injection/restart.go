@@ -13,7 +13,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/hosts/attach"
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
 )
 

@@ -17,7 +17,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/process/lifecycle"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/sys/throttle"
+	"chaosctl/internal/network/throttle"
 	"chaosctl/runner/load"
 )
 

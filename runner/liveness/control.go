@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"chaosctl/internal/input/message"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/stats"
 	"chaosctl/runner/load"

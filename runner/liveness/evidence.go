@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 )

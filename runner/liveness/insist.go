@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 )

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 )
 
 type responderKey struct{}

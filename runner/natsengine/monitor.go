@@ -14,7 +14,7 @@ import (
 
 	"github.com/nats-io/nats-server/v2/server"
 
-	"chaosctl/internal/sys/owner"
+	"chaosctl/internal/network/owner"
 )
 
 const monitorHeaderTimeout = 10 * time.Second

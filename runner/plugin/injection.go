@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
 )

@@ -16,8 +16,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"chaosctl/internal/files/filetree"
 	"chaosctl/internal/input/textfile"
-	"chaosctl/internal/sys/filetree"
 )
 
 // The types of plug-ins, as in the names of their files.

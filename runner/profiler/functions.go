@@ -11,8 +11,8 @@ import (
 	"chaosctl/cluster/hook/executable"
 	"chaosctl/cluster/hook/tracer"
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/symbols"
+	"chaosctl/internal/linux/symbols"
+	"chaosctl/internal/stdlib/each"
 )
 
 // Entry is the first call of a function on a node.

@@ -9,7 +9,7 @@ import (
 
 	"chaosctl/cluster/disk/durable"
 	"chaosctl/cluster/hook/filecall"
-	"chaosctl/internal/sys/nodepath"
+	"chaosctl/internal/files/nodepath"
 )
 
 // NewLeftovers returns a follower for the unsynced data that a node leaves outside its folder.

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
 	"chaosctl/metrics/profile"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"chaosctl/faults/proxy"
-	"chaosctl/internal/sys/protocol"
+	"chaosctl/internal/network/protocol"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/profile"
 )

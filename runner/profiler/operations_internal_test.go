@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"chaosctl/faults/proxy"
-	"chaosctl/internal/sys/protocol"
+	"chaosctl/internal/network/protocol"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/profile"
 )

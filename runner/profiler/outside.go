@@ -12,7 +12,7 @@ import (
 	"chaosctl/cluster/hook/callhook"
 	"chaosctl/cluster/hook/filecall"
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/nodepath"
+	"chaosctl/internal/files/nodepath"
 )
 
 // maxOutside is the number of files that a warning names.

@@ -13,7 +13,7 @@ import (
 	"chaosctl/cluster/hook/tracer"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/proxy"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/profile"
 )
 

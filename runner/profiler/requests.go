@@ -9,8 +9,8 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/proxy"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/protocol"
+	"chaosctl/internal/network/protocol"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/profile"
 )

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"chaosctl/internal/sys/protocol"
+	"chaosctl/internal/network/protocol"
 	"chaosctl/metrics/history"
 )
 

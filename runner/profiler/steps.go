@@ -13,8 +13,8 @@ import (
 	"chaosctl/cluster/hook/filecall"
 	"chaosctl/cluster/hook/tracer"
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/each"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/profile"
 )

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/runner/cycle"
 	"chaosctl/runner/repeat"
 	"chaosctl/runner/schedule"

@@ -14,7 +14,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/input/faultexpr"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 )
 
 // Schedule lists the faults of one cycle. Its text is a fault, or several joined by words:

@@ -12,7 +12,7 @@ import (
 
 	"chaosctl/faults"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/profile"

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/search"
 )

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/runner/schedule"
 )
 

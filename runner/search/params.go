@@ -8,7 +8,7 @@ import (
 
 	"chaosctl/faults/fault"
 	"chaosctl/internal/input/faultexpr"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 )
 
 // params are values for parameters of a fault.

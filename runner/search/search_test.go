@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics"
 	"chaosctl/runner/schedule"
 	"chaosctl/runner/search"

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/profile"
 	"chaosctl/runner/schedule"
 )

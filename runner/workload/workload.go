@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/runner/load"
 )
 

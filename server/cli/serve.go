@@ -9,8 +9,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/sys/buildinfo"
-	"chaosctl/internal/sys/gcpace"
+	"chaosctl/internal/stdlib/buildinfo"
+	"chaosctl/internal/stdlib/gcpace"
 	"chaosctl/server"
 	"chaosctl/server/internal/access"
 )

@@ -3,7 +3,7 @@ package cli
 import (
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/sys/buildinfo"
+	"chaosctl/internal/stdlib/buildinfo"
 )
 
 // versionCommand identifies the build, which --version cannot: scripts expect the output of ai-memory 0.6.0 there.

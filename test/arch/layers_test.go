@@ -29,8 +29,8 @@ type layer struct {
 // basics are all that the framework and the server share.
 func basics() packages {
 	return packages{
-		"internal/input", "internal/sys/buildinfo", "internal/sys/each", "internal/sys/gcpace", "internal/sys/owner", "internal/sys/procs",
-		"internal/sys/sandboxnet", "internal/cli/appdoc", "internal/cli/argorder", "internal/cli/flagvalue", "internal/cli/termtext",
+		"internal/input", "internal/stdlib/buildinfo", "internal/stdlib/each", "internal/stdlib/gcpace", "internal/network/owner", "internal/linux/procs",
+		"internal/network/sandboxnet", "internal/cli/appdoc", "internal/cli/argorder", "internal/cli/flagvalue", "internal/cli/termtext",
 	}
 }
 

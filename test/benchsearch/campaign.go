@@ -14,7 +14,7 @@ import (
 	"strconv"
 	"time"
 
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics"
 	"chaosctl/reports"
 )

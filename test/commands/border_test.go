@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
 )
 
 // changeInAllWays gives each way to change a file one of its own in a folder.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"testing"
 
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
 )
 
 func TestSignalsStayInTheRun(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"testing"
 
-	"chaosctl/internal/sys/filetree"
+	"chaosctl/internal/files/filetree"
 	"chaosctl/test/gobuild"
 	"chaosctl/test/needs"
 )

@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"testing"
 
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
 	"chaosctl/metrics"
 	"chaosctl/test/freeport"
 	"chaosctl/test/needs"

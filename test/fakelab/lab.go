@@ -14,7 +14,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/joined"
+	"chaosctl/internal/stdlib/joined"
 )
 
 // Lab implements lab.Lab and lab.Remote.

@@ -17,8 +17,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"chaosctl/faults/proxy"
-	"chaosctl/internal/sys/protocol"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/network/protocol"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/test/freeport"
 )

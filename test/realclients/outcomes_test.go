@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"chaosctl/faults/proxy"
-	"chaosctl/internal/sys/protocol"
+	"chaosctl/internal/network/protocol"
 )
 
 // form is a function in forms.py, and the result of one outcome for it.

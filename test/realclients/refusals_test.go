@@ -11,7 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"chaosctl/faults/proxy"
-	"chaosctl/internal/sys/protocol"
+	"chaosctl/internal/network/protocol"
 )
 
 func failEverySecond(p *proxy.Proxy, request string) {

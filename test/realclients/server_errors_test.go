@@ -12,7 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"chaosctl/faults/proxy"
-	"chaosctl/internal/sys/protocol"
+	"chaosctl/internal/network/protocol"
 )
 
 // errorCase is a form in errors.py, and the errors that one of its requests gets.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"chaosctl/cluster/hook/filecall"
-	"chaosctl/internal/sys/nodepath"
+	"chaosctl/internal/files/nodepath"
 	"chaosctl/metrics/history"
 )
 

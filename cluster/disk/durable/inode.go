@@ -12,8 +12,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/nodepath"
+	"chaosctl/internal/files/nodepath"
+	"chaosctl/internal/stdlib/each"
 )
 
 const pageSize = 4096

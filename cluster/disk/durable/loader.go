@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/filetree"
+	"chaosctl/internal/files/filetree"
 )
 
 // loader writes a tree into an empty directory, and gives a model what undoes its unsynced changes.

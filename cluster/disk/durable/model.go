@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"chaosctl/cluster/hook/filecall"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // Limits of a model. Beyond them it counts all changes as written back, as a kernel does when its cache is full.

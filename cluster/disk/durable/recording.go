@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/filetree"
+	"chaosctl/internal/files/filetree"
 )
 
 // Recording has all that happened to a directory from some moment on. It can be stored with encoding/gob.

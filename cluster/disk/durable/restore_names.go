@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/filetree"
+	"chaosctl/internal/files/filetree"
 	"chaosctl/metrics/history"
 )
 

@@ -7,7 +7,7 @@ import (
 	"syscall"
 
 	"chaosctl/cluster/hook/filecall"
-	"chaosctl/internal/sys/nodepath"
+	"chaosctl/internal/files/nodepath"
 	"chaosctl/metrics/history"
 )
 

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster/disk/simdisk/drive"
-	"chaosctl/internal/sys/nodepath"
+	"chaosctl/internal/files/nodepath"
 )
 
 // mountOptions keep the kernel from writing data before the node syncs it: ext4 would commit every 5 s, and write

@@ -18,8 +18,8 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/disk/simdisk/drive"
-	"chaosctl/internal/sys/nodepath"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/files/nodepath"
+	"chaosctl/internal/linux/procs"
 )
 
 // FUSEDevice connects the kernel to the process that serves the drives.

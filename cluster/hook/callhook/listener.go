@@ -7,7 +7,7 @@ import (
 	"chaosctl/cluster/hook/diskcalls"
 	"chaosctl/cluster/hook/filecall"
 	"chaosctl/cluster/hook/tracer"
-	"chaosctl/internal/sys/seccomp"
+	"chaosctl/internal/linux/seccomp"
 )
 
 // listener serves a task through the filter of a run. A filter sees no results, so a call counts unless it is known to fail.

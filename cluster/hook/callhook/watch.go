@@ -7,7 +7,7 @@ import (
 	"chaosctl/cluster/hook/diskcalls"
 	"chaosctl/cluster/hook/filecall"
 	"chaosctl/cluster/hook/tracer"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
 )
 
 // Watch is a task on one run of a node.

@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/procs"
-	"chaosctl/internal/sys/seccomp"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/linux/seccomp"
 )
 
 // Gateway leads to the servers that stand in for those of the host.

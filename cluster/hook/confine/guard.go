@@ -10,8 +10,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/procs"
-	"chaosctl/internal/sys/seccomp"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/linux/seccomp"
 )
 
 // Reach says which servers a command may reach, besides those that it starts itself.

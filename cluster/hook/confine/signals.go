@@ -8,8 +8,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/procs"
-	"chaosctl/internal/sys/seccomp"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/linux/seccomp"
 )
 
 // signalArguments has the position of the signal, by system call. The first argument of each names the receiver.

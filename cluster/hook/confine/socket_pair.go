@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/relay"
+	"chaosctl/internal/network/relay"
 )
 
 // connectedPair returns a socket of a family for a command, and the connection at which its data arrives.

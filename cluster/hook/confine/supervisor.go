@@ -15,8 +15,8 @@ import (
 
 	"chaosctl/cluster/hook/diskcalls"
 	"chaosctl/cluster/hook/filecall"
-	"chaosctl/internal/sys/procs"
-	"chaosctl/internal/sys/seccomp"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/linux/seccomp"
 )
 
 // maxViolations bounds those that are kept of one command, and also its servers and signals.

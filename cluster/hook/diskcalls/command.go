@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster/hook/filecall"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/seccomp"
+	"chaosctl/internal/linux/seccomp"
+	"chaosctl/internal/stdlib/each"
 )
 
 // Command is the hidden command of chaosctl that calls Exec.

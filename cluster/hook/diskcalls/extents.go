@@ -10,7 +10,7 @@ import (
 
 	"chaosctl/cluster/disk/simdisk/drive"
 	"chaosctl/cluster/hook/filecall"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 )
 
 // needsSpace reports whether a write fails on a full disk. An append does unless its file has reserved further blocks: the rest of the

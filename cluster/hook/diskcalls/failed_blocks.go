@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster/hook/filecall"
-	"chaosctl/internal/sys/nodepath"
+	"chaosctl/internal/files/nodepath"
 	"chaosctl/metrics/history"
 )
 

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"chaosctl/cluster/hook/filecall"
-	"chaosctl/internal/sys/seccomp"
+	"chaosctl/internal/linux/seccomp"
 )
 
 // Mode turns a part of a Filter off, to find out whether a failure needs it.

@@ -18,7 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster/hook/filecall"
-	"chaosctl/internal/sys/seccomp"
+	"chaosctl/internal/linux/seccomp"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

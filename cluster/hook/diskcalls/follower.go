@@ -2,7 +2,7 @@ package diskcalls
 
 import (
 	"chaosctl/cluster/hook/filecall"
-	"chaosctl/internal/sys/seccomp"
+	"chaosctl/internal/linux/seccomp"
 )
 
 // Follower sees each call that can change or sync a file, just before it runs or a rule makes it fail. If it returns a channel, the

@@ -4,7 +4,7 @@ import (
 	"context"
 	"io"
 
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // Gate delays one start of a node before its first instruction, until an observer or a tracer is in place.

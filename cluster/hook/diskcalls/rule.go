@@ -10,8 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster/hook/filecall"
-	"chaosctl/internal/sys/seccomp"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/linux/seccomp"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
 )
 

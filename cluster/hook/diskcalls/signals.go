@@ -10,8 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster/hook/filecall"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/seccomp"
+	"chaosctl/internal/linux/seccomp"
+	"chaosctl/internal/stdlib/each"
 )
 
 // Use says what a filter has done to a node. A call on a local disk is never interrupted, but one that waits for the filter is, by a

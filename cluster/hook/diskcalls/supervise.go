@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster/hook/filecall"
-	"chaosctl/internal/sys/seccomp"
+	"chaosctl/internal/linux/seccomp"
 )
 
 // Supervise starts a command, and asks a function about each of its calls that opens, changes or syncs a file anywhere. Others adds to

@@ -12,9 +12,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster/hook/tracer"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/procs"
-	"chaosctl/internal/sys/symbols"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/linux/symbols"
+	"chaosctl/internal/stdlib/each"
 )
 
 // MaxName is the length of the longest name that a schedule accepts.

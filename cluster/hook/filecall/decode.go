@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/nodepath"
+	"chaosctl/internal/files/nodepath"
 )
 
 // Call is a system call that a thread has entered.

@@ -1,6 +1,6 @@
 package filecall
 
-import "chaosctl/internal/sys/nodepath"
+import "chaosctl/internal/files/nodepath"
 
 // AnyFile is the pattern that matches every file.
 const AnyFile = "*"

@@ -6,7 +6,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/nodepath"
+	"chaosctl/internal/files/nodepath"
 )
 
 // Limits for a node that has a file for each row.

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"unicode"
 
+	"chaosctl/internal/files/nodepath"
 	"chaosctl/internal/input/message"
-	"chaosctl/internal/sys/nodepath"
 )
 
 // TextLogs tells the messages of a service from its data. A text log has a name like that of one, starts with plain text, and was

@@ -21,7 +21,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/hook/filecall"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
 )
 
 const tracerProgram = "trace-node"

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster/hook/filecall"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
 )
 
 // phase is the state of the tracer. It only advances.

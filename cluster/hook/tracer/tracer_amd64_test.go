@@ -20,8 +20,8 @@ import (
 	"chaosctl/cluster/hook/filecall"
 	"chaosctl/cluster/hook/tracer"
 	"chaosctl/cluster/process/child"
-	"chaosctl/internal/sys/procs"
-	"chaosctl/internal/sys/symbols"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/linux/symbols"
 )
 
 func TestMain(m *testing.M) {

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 )
 
 const (

@@ -17,9 +17,9 @@ import (
 	"chaosctl/cluster/hosts/agent/wire"
 	"chaosctl/cluster/hosts/ssh"
 	"chaosctl/internal/input/secret"
-	"chaosctl/internal/sys/joined"
-	"chaosctl/internal/sys/procs"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/stdlib/joined"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // Defaults and limits of Options.

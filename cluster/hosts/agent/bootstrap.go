@@ -19,8 +19,8 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/hosts/agent/firewall"
 	"chaosctl/cluster/hosts/ssh"
-	"chaosctl/internal/sys/filetree"
-	"chaosctl/internal/sys/userenv"
+	"chaosctl/internal/files/filetree"
+	"chaosctl/internal/linux/userenv"
 )
 
 // marker begins the lines that the scripts and the agent print before the first call. Login scripts may print others.

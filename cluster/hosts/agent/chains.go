@@ -8,7 +8,7 @@ import (
 
 	"chaosctl/cluster/hosts/agent/firewall"
 	"chaosctl/cluster/hosts/agent/wire"
-	"chaosctl/internal/sys/netspace"
+	"chaosctl/internal/network/netspace"
 )
 
 const opTryRules wire.Op[Rehearsal, string] = "rehearse rules"

@@ -17,7 +17,7 @@ import (
 	"syscall"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/sys/filetree"
+	"chaosctl/internal/files/filetree"
 )
 
 // Check returns an error if the lease or the folder is invalid.

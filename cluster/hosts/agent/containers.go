@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"chaosctl/cluster/hosts/agent/wire"
-	"chaosctl/internal/sys/netspace"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/network/netspace"
 )
 
 const (

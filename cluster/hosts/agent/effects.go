@@ -10,7 +10,7 @@ import (
 
 	"chaosctl/cluster/hosts/agent/links"
 	"chaosctl/cluster/hosts/agent/wire"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
 )
 
 type (

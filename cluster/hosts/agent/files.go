@@ -11,7 +11,7 @@ import (
 	"slices"
 
 	"chaosctl/cluster/hosts/agent/wire"
-	"chaosctl/internal/sys/filetree"
+	"chaosctl/internal/files/filetree"
 )
 
 const (

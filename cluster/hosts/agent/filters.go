@@ -11,7 +11,7 @@ import (
 	"chaosctl/cluster/hosts/agent/firewall"
 	"chaosctl/cluster/hosts/agent/links"
 	"chaosctl/cluster/hosts/agent/wire"
-	"chaosctl/internal/sys/netspace"
+	"chaosctl/internal/network/netspace"
 )
 
 // filteredNetwork is a network namespace with active effects. They share one filter, because a packet passes only the first queue.

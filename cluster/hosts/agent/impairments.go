@@ -8,8 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/joined"
+	"chaosctl/internal/stdlib/each"
+	"chaosctl/internal/stdlib/joined"
 )
 
 // Impairments is one impairment on several hosts. It implements lab.Impairment and lab.Watched.

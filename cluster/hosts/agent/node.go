@@ -9,7 +9,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/hosts/agent/wire"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
 )
 
 const (

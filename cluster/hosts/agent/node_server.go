@@ -16,8 +16,8 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/hosts/agent/supervisor"
 	"chaosctl/cluster/hosts/agent/wire"
-	"chaosctl/internal/sys/filetree"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/files/filetree"
+	"chaosctl/internal/linux/procs"
 )
 
 // onNode returns a handler for the node that an argument names.

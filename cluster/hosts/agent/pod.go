@@ -21,8 +21,8 @@ import (
 	"github.com/google/renameio/v2"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/sys/filetree"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/files/filetree"
+	"chaosctl/internal/linux/procs"
 )
 
 // The image of the agent may be older than the caller, so these programs must keep their names and arguments.

@@ -11,7 +11,7 @@ import (
 
 	"chaosctl/cluster/hosts/agent/wire"
 	"chaosctl/cluster/process/usage"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
 )
 
 const (

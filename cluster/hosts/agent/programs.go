@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"chaosctl/cluster/hosts/agent/wire"
-	"chaosctl/internal/sys/filetree"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/files/filetree"
+	"chaosctl/internal/linux/procs"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 )
 
 // Reach lists where a node can be reached.

@@ -8,8 +8,8 @@ import (
 	"sync"
 
 	"chaosctl/cluster/hosts/agent/wire"
-	"chaosctl/internal/sys/netspace"
-	"chaosctl/internal/sys/nfqueue"
+	"chaosctl/internal/network/netspace"
+	"chaosctl/internal/network/nfqueue"
 )
 
 const (

@@ -27,11 +27,11 @@ import (
 	"chaosctl/cluster/hosts/agent/wire"
 	"chaosctl/cluster/hosts/daemon"
 	"chaosctl/cluster/process/child"
+	"chaosctl/internal/files/filetree"
 	"chaosctl/internal/input/secret"
-	"chaosctl/internal/sys/claim"
-	"chaosctl/internal/sys/filetree"
-	"chaosctl/internal/sys/joined"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/claim"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/stdlib/joined"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster/hosts/agent/wire"
-	"chaosctl/internal/sys/redirect"
+	"chaosctl/internal/network/redirect"
 )
 
 const (

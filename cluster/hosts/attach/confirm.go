@@ -12,7 +12,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/input/userpath"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 )
 
 // ErrUnconfirmed reports that the user has not yet allowed a fault on a service.

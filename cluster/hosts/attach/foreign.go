@@ -10,8 +10,8 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/claim"
-	"chaosctl/internal/sys/joined"
+	"chaosctl/internal/linux/claim"
+	"chaosctl/internal/stdlib/joined"
 )
 
 // Defaults of a Service.

@@ -8,7 +8,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/claim"
+	"chaosctl/internal/linux/claim"
 )
 
 // Session is a service with its lab and its clients, outside a campaign.

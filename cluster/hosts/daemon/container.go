@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/procs"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/stdlib/each"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // restartInterval is the time between two requests to an engine to start a container.

@@ -18,7 +18,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/hosts/daemon"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
 	"chaosctl/test/needs"
 	"chaosctl/test/sshhosts"
 )

@@ -13,8 +13,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/stdlib/each"
 )
 
 // Starter is exec.Cmd.Start.

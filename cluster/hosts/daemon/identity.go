@@ -17,8 +17,8 @@ import (
 	"syscall"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/stdlib/each"
 )
 
 // Identity holds the properties that a node would otherwise inherit from the agent that starts it.

@@ -10,8 +10,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/stdlib/each"
 )
 
 // Record says how a node ran before the first fault.

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"chaosctl/internal/input/clip"
-	"chaosctl/internal/sys/procs"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/stdlib/wait"
 )
 
 const (

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/internal/input/textfile"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
 )
 
 // findTimeout bounds a command that finds processes.

@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/stdlib/each"
 )
 
 func systemctl(ctx context.Context, start Starter, args ...string) (string, error) {

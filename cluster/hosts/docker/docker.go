@@ -17,7 +17,7 @@ import (
 
 	"chaosctl/cluster/hosts/agent"
 	"chaosctl/cluster/hosts/attach"
-	"chaosctl/internal/sys/userenv"
+	"chaosctl/internal/linux/userenv"
 )
 
 const commandTimeout = 30 * time.Second

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"chaosctl/cluster/hosts/attach"
-	"chaosctl/internal/sys/owner"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/network/owner"
+	"chaosctl/internal/stdlib/wait"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 
 	"chaosctl/cluster/hosts/agent"
 	"chaosctl/cluster/hosts/attach"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 )
 
 const (

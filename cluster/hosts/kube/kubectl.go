@@ -13,11 +13,11 @@ import (
 	"syscall"
 	"time"
 
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/joined"
-	"chaosctl/internal/sys/procs"
-	"chaosctl/internal/sys/userenv"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/linux/userenv"
+	"chaosctl/internal/stdlib/each"
+	"chaosctl/internal/stdlib/joined"
+	"chaosctl/internal/stdlib/wait"
 )
 
 const commandTimeout = 30 * time.Second

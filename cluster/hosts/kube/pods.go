@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"chaosctl/cluster/hosts/attach"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/stdlib/each"
 )
 
 // Pod is a part of the object of that name.

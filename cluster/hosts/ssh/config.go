@@ -16,8 +16,8 @@ import (
 
 	"chaosctl/internal/input/textfile"
 	"chaosctl/internal/input/userpath"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/userenv"
+	"chaosctl/internal/linux/userenv"
+	"chaosctl/internal/stdlib/each"
 )
 
 const (

@@ -16,8 +16,8 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
-	"chaosctl/internal/sys/userenv"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/linux/userenv"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // The environment variables with secrets.

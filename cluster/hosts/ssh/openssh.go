@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/sys/userenv"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/linux/userenv"
+	"chaosctl/internal/stdlib/wait"
 )
 
 const (

@@ -9,8 +9,8 @@ import (
 	"regexp"
 	"strings"
 
+	"chaosctl/internal/files/memfile"
 	"chaosctl/internal/input/textfile"
-	"chaosctl/internal/sys/memfile"
 )
 
 // memoryFiles are the files that exist only for one login. The zero value is ready for use.

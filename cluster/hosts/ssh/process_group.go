@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"time"
 
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
 )
 
 // processGroup is a command with all that it starts, such as ssh and its ProxyCommand. It has no terminal, so that it cannot prompt

@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"chaosctl/internal/sys/userenv"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/linux/userenv"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // Session is a command that runs on a host, over a connection of its own.

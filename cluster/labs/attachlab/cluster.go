@@ -14,8 +14,8 @@ import (
 	"chaosctl/cluster/hosts/agent"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/joined"
+	"chaosctl/internal/stdlib/each"
+	"chaosctl/internal/stdlib/joined"
 )
 
 const (

@@ -15,7 +15,7 @@ import (
 	"chaosctl/cluster/hosts/attach"
 	"chaosctl/cluster/hosts/docker"
 	"chaosctl/cluster/hosts/forward"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // locateInterval is the time between two questions to an engine about a container that does not run.

@@ -11,8 +11,8 @@ import (
 
 	"chaosctl/cluster/hosts/agent"
 	"chaosctl/cluster/hosts/agent/links"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/joined"
+	"chaosctl/internal/stdlib/each"
+	"chaosctl/internal/stdlib/joined"
 )
 
 // site is a network namespace with nodes: that of a host, or that of one container.

@@ -15,7 +15,7 @@ import (
 	"chaosctl/cluster/hosts/agent"
 	"chaosctl/cluster/hosts/agent/wire"
 	"chaosctl/cluster/hosts/daemon"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
 )
 
 const (

@@ -18,7 +18,7 @@ import (
 	"chaosctl/cluster/hosts/attach"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/joined"
+	"chaosctl/internal/stdlib/joined"
 )
 
 // Kind returns the lab of a service for a registry.

@@ -11,7 +11,7 @@ import (
 
 	"chaosctl/cluster/hosts/agent"
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/joined"
+	"chaosctl/internal/stdlib/joined"
 )
 
 // network implements lab.Network. Each connection is impaired on the host of the node that has opened it, in both directions.

@@ -14,9 +14,9 @@ import (
 	"chaosctl/cluster/hosts/forward"
 	"chaosctl/cluster/hosts/kube"
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/claim"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/joined"
+	"chaosctl/internal/linux/claim"
+	"chaosctl/internal/stdlib/each"
+	"chaosctl/internal/stdlib/joined"
 )
 
 // Discover finds the nodes that a service selects. It returns nil if the service lists them.

@@ -12,9 +12,9 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/hosts/agent"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/procs"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/stdlib/each"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // Only its parent can wait for a process, so the end of a node is polled: quickly after a signal.

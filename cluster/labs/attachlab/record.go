@@ -12,7 +12,7 @@ import (
 	"chaosctl/cluster/hosts/agent"
 	"chaosctl/cluster/hosts/attach"
 	"chaosctl/cluster/hosts/forward"
-	"chaosctl/internal/sys/joined"
+	"chaosctl/internal/stdlib/joined"
 )
 
 // record holds the original state of a node. It outlasts the clusters, so that every cycle restores the state before the first fault.

@@ -11,7 +11,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/hosts/agent"
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // SupervisorRestarts implements lab.Supervised.

@@ -12,8 +12,8 @@ import (
 
 	"chaosctl/cluster/hosts/agent"
 	"chaosctl/cluster/hosts/agent/firewall"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/joined"
+	"chaosctl/internal/stdlib/each"
+	"chaosctl/internal/stdlib/joined"
 )
 
 // layout says where the nodes can be reached at one time.

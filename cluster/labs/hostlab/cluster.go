@@ -14,8 +14,8 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/hosts/agent"
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/joined"
+	"chaosctl/internal/stdlib/each"
+	"chaosctl/internal/stdlib/joined"
 )
 
 // hostCluster implements lab.Cluster.

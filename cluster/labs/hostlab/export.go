@@ -17,8 +17,8 @@ import (
 	"sync"
 
 	"chaosctl/cluster/hosts/agent"
-	"chaosctl/internal/sys/filetree"
-	"chaosctl/internal/sys/joined"
+	"chaosctl/internal/files/filetree"
+	"chaosctl/internal/stdlib/joined"
 )
 
 // export returns a command of this host for that of the node. It sends the files that the command needs.

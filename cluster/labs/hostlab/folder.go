@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/filetree"
+	"chaosctl/internal/files/filetree"
 )
 
 // A description may be in a folder with much else, such as a home. Above these limits, only the files that commands name are copied.

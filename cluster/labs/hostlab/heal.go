@@ -5,7 +5,7 @@ import (
 	"context"
 
 	"chaosctl/cluster/hosts/agent"
-	"chaosctl/internal/sys/joined"
+	"chaosctl/internal/stdlib/joined"
 )
 
 // Healing is the result of Heal for one host.

@@ -10,7 +10,7 @@ import (
 
 	"chaosctl/cluster/hosts/agent"
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/relay"
+	"chaosctl/internal/network/relay"
 )
 
 type dialFunc = func(context.Context) (*net.TCPConn, error)

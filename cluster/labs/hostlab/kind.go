@@ -15,8 +15,8 @@ import (
 	"chaosctl/cluster/hosts/ssh"
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/input/secret"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/joined"
+	"chaosctl/internal/stdlib/each"
+	"chaosctl/internal/stdlib/joined"
 )
 
 // Name is the name of the lab.

@@ -13,9 +13,9 @@ import (
 
 	"chaosctl/cluster/hosts/agent"
 	"chaosctl/cluster/lab"
+	"chaosctl/internal/files/filetree"
 	"chaosctl/internal/input/secret"
-	"chaosctl/internal/sys/filetree"
-	"chaosctl/internal/sys/joined"
+	"chaosctl/internal/stdlib/joined"
 )
 
 // hostLab implements lab.Lab and lab.Remote.

@@ -16,7 +16,7 @@ import (
 	"unicode/utf8"
 
 	"chaosctl/cluster/hosts/agent"
-	"chaosctl/internal/sys/filetree"
+	"chaosctl/internal/files/filetree"
 )
 
 const (

@@ -11,8 +11,8 @@ import (
 
 	"chaosctl/cluster/hosts/agent"
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/joined"
+	"chaosctl/internal/stdlib/each"
+	"chaosctl/internal/stdlib/joined"
 )
 
 // network implements lab.Network. A link is the packets to the ports on which its receiver listens, and those from the ports of its

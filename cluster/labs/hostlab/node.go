@@ -16,7 +16,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/hosts/agent"
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/joined"
+	"chaosctl/internal/stdlib/joined"
 )
 
 // node implements lab.Node, lab.Mirror and lab.Guarded. Its adapter runs on this host, and works on a mirror of its directory.

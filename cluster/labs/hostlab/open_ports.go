@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"chaosctl/cluster/hosts/agent"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/joined"
+	"chaosctl/internal/stdlib/each"
+	"chaosctl/internal/stdlib/joined"
 )
 
 func (o Options) openPorts(node int) []int {

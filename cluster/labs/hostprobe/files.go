@@ -7,7 +7,7 @@ import (
 
 	"chaosctl/cluster/disk/simdisk"
 	"chaosctl/cluster/process/container"
-	"chaosctl/internal/sys/filetree"
+	"chaosctl/internal/files/filetree"
 )
 
 func mountDisk(ctx context.Context, dir string) error {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"chaosctl/cluster/sandbox"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // The network of a probe has two nodes. Nothing listens on the port, unless the probe does.

@@ -9,7 +9,7 @@ import (
 	"chaosctl/cluster/lab/feature"
 	"chaosctl/cluster/process/child"
 	"chaosctl/cluster/sandbox"
-	"chaosctl/internal/sys/cgroup"
+	"chaosctl/internal/linux/cgroup"
 	"chaosctl/runner/event"
 )
 

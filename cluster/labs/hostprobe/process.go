@@ -10,8 +10,8 @@ import (
 	"chaosctl/cluster/hook/diskcalls"
 	"chaosctl/cluster/hook/filecall"
 	"chaosctl/cluster/hook/tracer"
-	"chaosctl/internal/sys/cgroup"
-	"chaosctl/internal/sys/vdso"
+	"chaosctl/internal/linux/cgroup"
+	"chaosctl/internal/linux/vdso"
 )
 
 func changeClock(ctx context.Context, dir string) error {

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
 )
 
 const subjectProgram = "probe-subject"

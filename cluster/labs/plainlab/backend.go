@@ -18,7 +18,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/system"
-	"chaosctl/internal/sys/relay"
+	"chaosctl/internal/network/relay"
 )
 
 // backend is a place at which a private server listens, and which other users cannot use.

@@ -8,7 +8,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/proxy"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
 )
 
 // Bypasses implements proxy.Bypassed. The search for open connections can miss short ones. So it also names each role that exists for other

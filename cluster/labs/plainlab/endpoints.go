@@ -9,8 +9,8 @@ import (
 	"slices"
 
 	"chaosctl/cluster/system"
-	"chaosctl/internal/sys/claim"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/claim"
+	"chaosctl/internal/linux/procs"
 )
 
 // Each node of all campaigns on a host has a slot: a loopback address and a few ports. The ports are below the ephemeral ones, so that

@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/portguard"
-	"chaosctl/internal/sys/procs"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/network/portguard"
+	"chaosctl/internal/stdlib/each"
+	"chaosctl/internal/stdlib/wait"
 )
 
 const (

@@ -13,8 +13,8 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
-	"chaosctl/internal/sys/portguard"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/network/portguard"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -11,8 +11,8 @@ import (
 	"chaosctl/cluster/labs/hostprobe"
 	"chaosctl/cluster/labs/sandboxlab"
 	"chaosctl/cluster/system"
-	"chaosctl/internal/sys/claim"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/claim"
+	"chaosctl/internal/linux/procs"
 )
 
 // Name is the name of the lab.

@@ -18,10 +18,10 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/labs/sandboxlab"
 	"chaosctl/cluster/system"
-	"chaosctl/internal/sys/claim"
-	"chaosctl/internal/sys/procs"
-	"chaosctl/internal/sys/relay"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/linux/claim"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/network/relay"
+	"chaosctl/internal/stdlib/wait"
 )
 
 const (

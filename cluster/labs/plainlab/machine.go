@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
 )
 
 // markOf returns the mark of a node's processes. Clients have that of the family itself.

@@ -13,9 +13,9 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/owner"
-	"chaosctl/internal/sys/procs"
-	"chaosctl/internal/sys/relay"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/network/owner"
+	"chaosctl/internal/network/relay"
 )
 
 // noNode stands for the sender of a connection that no fault may hit.

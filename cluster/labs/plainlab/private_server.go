@@ -13,8 +13,8 @@ import (
 	"sync"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/relay"
+	"chaosctl/internal/network/relay"
+	"chaosctl/internal/stdlib/each"
 )
 
 // privateServer is a node that other users cannot reach by itself: see endpoint.isPrivate. The lab listens at its address in its place.

@@ -6,7 +6,7 @@ import (
 	"net/netip"
 	"sync"
 
-	"chaosctl/internal/sys/relay"
+	"chaosctl/internal/network/relay"
 )
 
 // relays are the listeners at which callers reach the nodes if their connections are intercepted. It is safe for concurrent use.

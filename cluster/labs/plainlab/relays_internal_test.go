@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"chaosctl/cluster/system"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/relay"
+	"chaosctl/internal/network/relay"
+	"chaosctl/internal/stdlib/each"
 )
 
 // TestRoutes has a node at 127.77.0.2:20010, whose relay is at 127.77.0.5:20040.

@@ -14,9 +14,9 @@ import (
 	"chaosctl/cluster/labs/hostprobe"
 	"chaosctl/cluster/process/lifecycle"
 	"chaosctl/cluster/sandbox"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/privatetmp"
-	"chaosctl/internal/sys/silence"
+	"chaosctl/internal/linux/privatetmp"
+	"chaosctl/internal/network/silence"
+	"chaosctl/internal/stdlib/each"
 )
 
 // Name is the name of the lab.

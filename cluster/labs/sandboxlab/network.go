@@ -10,7 +10,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/sandbox"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 )
 
 // network is a lab.Network.

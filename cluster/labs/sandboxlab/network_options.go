@@ -5,8 +5,8 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/sandbox"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/silence"
+	"chaosctl/internal/network/silence"
+	"chaosctl/internal/stdlib/each"
 )
 
 // OnPorts implements lab.PortFilter.

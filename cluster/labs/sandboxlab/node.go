@@ -11,9 +11,9 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/process/lifecycle"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/filetree"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/files/filetree"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/stdlib/each"
 )
 
 // node implements lab.Node.

@@ -18,9 +18,9 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/sandbox"
 	"chaosctl/internal/input/secret"
-	"chaosctl/internal/sys/cgroup"
-	"chaosctl/internal/sys/subid"
-	"chaosctl/internal/sys/userenv"
+	"chaosctl/internal/linux/cgroup"
+	"chaosctl/internal/linux/subid"
+	"chaosctl/internal/linux/userenv"
 	"chaosctl/runner/event"
 )
 

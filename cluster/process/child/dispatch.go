@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/sys/userenv"
+	"chaosctl/internal/linux/userenv"
 )
 
 // Exit statuses of a child.

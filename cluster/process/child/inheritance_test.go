@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/sys/userenv"
+	"chaosctl/internal/linux/userenv"
 	"chaosctl/runner/event"
 )
 

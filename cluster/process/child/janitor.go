@@ -14,8 +14,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/sys/filetree"
-	"chaosctl/internal/sys/subid"
+	"chaosctl/internal/files/filetree"
+	"chaosctl/internal/linux/subid"
 )
 
 const janitorProgram = "await-sandbox"

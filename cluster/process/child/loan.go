@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"io"
 
-	"chaosctl/internal/sys/subid"
+	"chaosctl/internal/linux/subid"
 )
 
 // loanFlag makes a janitor hold a subid.Loan, so that the user gets the files back even if chaosctl is killed. The janitor reads it from

@@ -13,9 +13,9 @@ import (
 	"strings"
 	"syscall"
 
-	"chaosctl/internal/sys/filetree"
-	"chaosctl/internal/sys/procs"
-	"chaosctl/internal/sys/subid"
+	"chaosctl/internal/files/filetree"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/linux/subid"
 )
 
 // The arguments of a janitor that cleans up after a marked child.

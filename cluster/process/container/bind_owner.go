@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"chaosctl/internal/sys/nodepath"
-	"chaosctl/internal/sys/subid"
+	"chaosctl/internal/files/nodepath"
+	"chaosctl/internal/linux/subid"
 )
 
 // restoreBindOwner gives the mounted files of an ordinary user to a container that runs with that user's id, as with `user: "1000"`.

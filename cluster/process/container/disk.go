@@ -9,8 +9,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/nodepath"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/files/nodepath"
+	"chaosctl/internal/linux/procs"
 )
 
 // disk is the folder of a node, with everything that its container writes.

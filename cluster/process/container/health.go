@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/sys/procs"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // The defaults of Docker for a health check.

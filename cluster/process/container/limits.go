@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/cgroup"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/linux/cgroup"
+	"chaosctl/internal/stdlib/each"
 )
 
 const cgroupMount = "/sys/fs/cgroup"

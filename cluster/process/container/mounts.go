@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"chaosctl/internal/sys/nodepath"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/files/nodepath"
+	"chaosctl/internal/linux/procs"
 )
 
 // mounts returns all mounts of the container, each after those above it.

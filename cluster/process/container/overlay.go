@@ -10,9 +10,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/nodepath"
-	"chaosctl/internal/sys/privatetmp"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/files/nodepath"
+	"chaosctl/internal/linux/privatetmp"
+	"chaosctl/internal/linux/procs"
 )
 
 // overlay mounts a folder so that all changes go to the disk.

@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/procs"
-	"chaosctl/internal/sys/userenv"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/linux/userenv"
 )
 
 // process is a program in a container.

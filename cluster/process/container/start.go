@@ -14,10 +14,10 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster/process/lifecycle"
-	"chaosctl/internal/sys/cgroup"
-	"chaosctl/internal/sys/filetree"
-	"chaosctl/internal/sys/nodepath"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/files/filetree"
+	"chaosctl/internal/files/nodepath"
+	"chaosctl/internal/linux/cgroup"
+	"chaosctl/internal/linux/procs"
 )
 
 const (

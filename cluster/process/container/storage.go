@@ -13,8 +13,8 @@ import (
 
 	"github.com/gofrs/flock"
 
-	"chaosctl/internal/sys/nodepath"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/files/nodepath"
+	"chaosctl/internal/linux/procs"
 )
 
 // folderName names the folder of a Volume, or that with the changes of a Bind. It is equal for all containers that share it.

@@ -16,7 +16,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/process/lifecycle"
-	"chaosctl/internal/sys/nodepath"
+	"chaosctl/internal/files/nodepath"
 )
 
 const (

@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/nodepath"
+	"chaosctl/internal/files/nodepath"
+	"chaosctl/internal/stdlib/each"
 )
 
 type identity struct {

@@ -21,9 +21,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster/process/container"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/subid"
-	"chaosctl/internal/sys/userenv"
+	"chaosctl/internal/linux/subid"
+	"chaosctl/internal/linux/userenv"
+	"chaosctl/internal/stdlib/each"
 )
 
 // Limits of all layers of an image together.

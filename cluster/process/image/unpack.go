@@ -15,8 +15,8 @@ import (
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/nodepath"
-	"chaosctl/internal/sys/subid"
+	"chaosctl/internal/files/nodepath"
+	"chaosctl/internal/linux/subid"
 )
 
 // Names with which a layer removes files of earlier layers.

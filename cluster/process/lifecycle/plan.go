@@ -5,7 +5,7 @@ import (
 	"context"
 	"os/exec"
 
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 )
 
 // Plan is the graph of starts of one cluster.

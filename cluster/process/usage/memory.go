@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
 )
 
 // smallProcess is the RSS below which a single process counts as it is. Reading its PSS walks all its page tables, for little gain.

@@ -10,8 +10,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/cgroup"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/cgroup"
+	"chaosctl/internal/linux/procs"
 )
 
 // tick is the unit of CPU times in proc(5).

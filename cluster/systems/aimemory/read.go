@@ -11,7 +11,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/httpclient"
 	"chaosctl/internal/input/bounded"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/httpclient"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // maxAnswer is the number of bytes that are read of the answer to a change. It may contain the memory.

@@ -12,7 +12,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/httpclient"
 	"chaosctl/internal/input/bounded"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // pair is a key with its value. JSON has both in base64.

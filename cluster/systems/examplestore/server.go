@@ -12,8 +12,8 @@ import (
 	"os"
 	"time"
 
-	"chaosctl/internal/sys/owner"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/network/owner"
+	"chaosctl/internal/stdlib/wait"
 )
 
 const (

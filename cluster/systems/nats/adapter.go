@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/sys/joined"
+	"chaosctl/internal/stdlib/joined"
 )
 
 const (

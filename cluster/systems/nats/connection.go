@@ -13,7 +13,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/input/bounded"
-	"chaosctl/internal/sys/portguard"
+	"chaosctl/internal/network/portguard"
 )
 
 // inbox begins the subjects of answers. The rest is random for each connection: subscriptions reach the whole cluster, and

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"syscall"
 
-	"chaosctl/internal/sys/procs"
-	"chaosctl/internal/sys/runas"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/linux/runas"
 )
 
 // Command returns a command for a program of PostgreSQL that owns a data directory. PostgreSQL refuses to run as root, so root

@@ -15,7 +15,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/systems/database"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
 )
 
 const (

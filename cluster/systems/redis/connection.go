@@ -12,7 +12,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/input/bounded"
-	"chaosctl/internal/sys/portguard"
+	"chaosctl/internal/network/portguard"
 )
 
 // serverError is an error that the server answered. It has not run the command.

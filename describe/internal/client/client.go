@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // startTimeout bounds the time until a client's first line.

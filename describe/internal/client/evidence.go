@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/sys/exchange"
+	"chaosctl/internal/network/exchange"
 )
 
 // observe offers a request for keys to check-system, which shows it if a step fails. The methods that a description names are observed

@@ -8,7 +8,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/input/bounded"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 )
 
 // The operations of the workload families.

@@ -21,7 +21,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/internal/input/bounded"
 	"chaosctl/internal/input/textfile"
-	"chaosctl/internal/sys/portguard"
+	"chaosctl/internal/network/portguard"
 )
 
 // outputDelay bounds the wait for the last output of an ended client, whose children may keep its pipes open.

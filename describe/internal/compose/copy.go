@@ -14,9 +14,9 @@ import (
 	"github.com/compose-spec/compose-go/v2/types"
 	"go.yaml.in/yaml/v4"
 
+	"chaosctl/internal/files/memfile"
 	"chaosctl/internal/input/textfile"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/memfile"
+	"chaosctl/internal/stdlib/each"
 )
 
 // maxMerges limits the documents and the extended services of a project. It also ends the cycles of include and extends.

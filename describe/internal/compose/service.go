@@ -18,7 +18,7 @@ import (
 	"chaosctl/cluster/process/container"
 	"chaosctl/cluster/process/lifecycle"
 	"chaosctl/internal/input/textfile"
-	"chaosctl/internal/sys/sandboxnet"
+	"chaosctl/internal/network/sandboxnet"
 )
 
 // service translates all of a service that does not depend on others.

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"chaosctl/cluster/process/container"
-	"chaosctl/internal/sys/nodepath"
+	"chaosctl/internal/files/nodepath"
 )
 
 // Instance is one container of a project.

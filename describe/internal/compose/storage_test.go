@@ -7,7 +7,7 @@ import (
 
 	"chaosctl/cluster/process/container"
 	"chaosctl/describe/internal/compose"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 )
 
 // planStorage takes the services whose names begin with db for holders, and those with job for jobs.

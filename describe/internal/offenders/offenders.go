@@ -14,7 +14,7 @@ import (
 	"strings"
 
 	"chaosctl/internal/input/opkey"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 )
 
 // Input has the decoded values that a condition sees.

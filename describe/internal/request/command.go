@@ -12,7 +12,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/describe/internal/expand"
 	"chaosctl/internal/input/bounded"
-	"chaosctl/internal/sys/portguard"
+	"chaosctl/internal/network/portguard"
 )
 
 // pipeDelay is how long the children of a command that has ended may keep its output open.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"sync"
 
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 )
 
 // The limits of a Jar, like those of browsers.

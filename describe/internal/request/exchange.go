@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"chaosctl/internal/sys/exchange"
+	"chaosctl/internal/network/exchange"
 )
 
 // exchangeOf leaves out all headers, and the bodies of a login, which hold credentials.

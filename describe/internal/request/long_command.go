@@ -6,8 +6,8 @@ import (
 	"os/exec"
 	"syscall"
 
-	"chaosctl/internal/sys/portguard"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/network/portguard"
 )
 
 // maxEnd is the number of bytes that captureEnd keeps.

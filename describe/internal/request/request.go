@@ -19,9 +19,9 @@ import (
 	"chaosctl/describe/internal/expand"
 	"chaosctl/describe/internal/jq"
 	"chaosctl/internal/input/bounded"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/exchange"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/network/exchange"
+	"chaosctl/internal/stdlib/each"
+	"chaosctl/internal/stdlib/wait"
 )
 
 //go:generate go run ./mkreference ../../../docs/reference/requests.md

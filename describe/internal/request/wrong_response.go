@@ -10,7 +10,7 @@ import (
 	"chaosctl/describe/internal/expand"
 	"chaosctl/describe/internal/jq"
 	"chaosctl/internal/input/unreadable"
-	"chaosctl/internal/sys/exchange"
+	"chaosctl/internal/network/exchange"
 )
 
 // requestVariable lets a condition compare a response with its request.

@@ -11,7 +11,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/vdso"
+	"chaosctl/internal/linux/vdso"
 )
 
 // clockProgram does a task on the host of a node, if that is another one.

@@ -12,7 +12,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/lab/feature"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/vdso"
+	"chaosctl/internal/linux/vdso"
 	"chaosctl/metrics/history"
 )
 

@@ -11,7 +11,7 @@ import (
 	"chaosctl/cluster/hook/executable"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/symbols"
+	"chaosctl/internal/linux/symbols"
 )
 
 func TestParameters(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"chaosctl/cluster/hook/executable"
 	"chaosctl/cluster/hook/filecall"
 	"chaosctl/cluster/hook/tracer"
-	"chaosctl/internal/sys/symbols"
+	"chaosctl/internal/linux/symbols"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"chaosctl/cluster/hook/callhook"
 	"chaosctl/faults/fault"
 	"chaosctl/faults/internal/place"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
 )
 

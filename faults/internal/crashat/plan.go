@@ -16,7 +16,7 @@ import (
 	"chaosctl/cluster/hook/tracer"
 	"chaosctl/faults/fault"
 	"chaosctl/faults/internal/place"
-	"chaosctl/internal/sys/symbols"
+	"chaosctl/internal/linux/symbols"
 )
 
 // plan says where one injection holds a thread.

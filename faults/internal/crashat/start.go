@@ -9,7 +9,7 @@ import (
 
 	"chaosctl/faults/fault"
 	"chaosctl/faults/internal/place"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // catchStarting kills the node, and watches its next start from the first instruction.

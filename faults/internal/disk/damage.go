@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"chaosctl/cluster/hook/filecall"
-	"chaosctl/internal/sys/nodepath"
+	"chaosctl/internal/files/nodepath"
 )
 
 // recentFiles stands for the files that were written last. They hold the workload, whereas most others may never be read again.

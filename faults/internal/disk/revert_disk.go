@@ -8,7 +8,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/lab/feature"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/filetree"
+	"chaosctl/internal/files/filetree"
 	"chaosctl/metrics/history"
 )
 

@@ -12,7 +12,7 @@ import (
 	"chaosctl/faults/fault"
 	"chaosctl/faults/internal/place"
 	"chaosctl/faults/proxy"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
 )
 

@@ -7,7 +7,7 @@ import (
 	"chaosctl/faults/fault"
 	"chaosctl/faults/internal/place"
 	"chaosctl/faults/proxy"
-	"chaosctl/internal/sys/protocol"
+	"chaosctl/internal/network/protocol"
 )
 
 // ServerError lets requests fail on a live connection. Unlike the other message faults, it always aims at requests.

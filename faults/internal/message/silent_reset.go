@@ -5,7 +5,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/silence"
+	"chaosctl/internal/network/silence"
 	"chaosctl/metrics/history"
 )
 

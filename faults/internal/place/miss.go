@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"chaosctl/faults/proxy"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/protocol"
+	"chaosctl/internal/network/protocol"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/history"
 )
 

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"chaosctl/faults/proxy"
-	"chaosctl/internal/sys/protocol"
+	"chaosctl/internal/network/protocol"
 )
 
 func trafficOf(data string) map[proxy.Link]protocol.Traffic {

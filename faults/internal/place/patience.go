@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // ownPace is a fault.Pacer whose clients are a user's test. That may take any time to reach the place of a fault.

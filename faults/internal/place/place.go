@@ -11,7 +11,7 @@ import (
 	"chaosctl/cluster/hook/callhook"
 	"chaosctl/cluster/hook/filecall"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // The phases of a node.

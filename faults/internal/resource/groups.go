@@ -18,7 +18,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/lab/feature"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/cgroup"
+	"chaosctl/internal/linux/cgroup"
 )
 
 const enterProgram = "enter-cgroup"

@@ -14,8 +14,8 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/lab/feature"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/cgroup"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/linux/cgroup"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
 )
 

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 )
 
 // Fault is a fault as written. Its methods never change it.

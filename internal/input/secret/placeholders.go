@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 )
 
 // Placeholder returns the text that stands for a secret in stored settings. It is a plain word in YAML, JSON, a URL and a shell.

@@ -13,7 +13,7 @@ import (
 	"strconv"
 	"strings"
 
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sort"
 
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 )
 
 // Values are numbered from 2.

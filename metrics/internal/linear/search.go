@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 )
 
 // state is the result of an order of the operations so far. States share their slices.

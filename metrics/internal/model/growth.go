@@ -1,7 +1,7 @@
 package model
 
 import (
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/growth"
 )
 

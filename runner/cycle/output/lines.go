@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"chaosctl/internal/sys/nodelog"
+	"chaosctl/internal/files/nodelog"
 )
 
 // maxLine is the number of bytes that are kept of a line.

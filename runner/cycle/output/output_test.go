@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"chaosctl/internal/sys/nodelog"
+	"chaosctl/internal/files/nodelog"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/cycle/output"
 )

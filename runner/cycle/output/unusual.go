@@ -10,7 +10,7 @@ import (
 
 	"chaosctl/internal/input/clip"
 	"chaosctl/internal/input/message"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/cycle/behaviour"
 )

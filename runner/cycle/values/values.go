@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"chaosctl/internal/input/secret"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )

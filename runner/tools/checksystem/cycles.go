@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strconv"
 
-	"chaosctl/internal/sys/exchange"
+	"chaosctl/internal/network/exchange"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/runner"

@@ -15,7 +15,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/privatetmp"
+	"chaosctl/internal/linux/privatetmp"
 	"chaosctl/metrics/history"
 )
 

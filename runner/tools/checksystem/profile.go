@@ -12,7 +12,7 @@ import (
 
 	"chaosctl/cluster/hook/filecall"
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/symbols"
+	"chaosctl/internal/linux/symbols"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/profile"
 	"chaosctl/runner/profiler"

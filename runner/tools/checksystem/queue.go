@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // queue returns the name of the queue of a check. It differs from the namespace of the keys, because a system may store both in one place.

@@ -10,7 +10,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/input/unreadable"
-	"chaosctl/internal/sys/exchange"
+	"chaosctl/internal/network/exchange"
 	"chaosctl/runner/cycle"
 )
 

@@ -17,8 +17,8 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/joined"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/joined"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/runner"
 	"chaosctl/runner/cycle"
 )

@@ -10,7 +10,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
 )
 
 // leftoverTimeout is how long processes may take to end after a fault, and links to work again. Real leftovers stay for ever, so a

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"chaosctl/cluster/sqlstate"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 
 	"chaosctl/faults/proxy"
-	"chaosctl/internal/sys/protocol"
+	"chaosctl/internal/network/protocol"
 	"chaosctl/runner/crashplan"
 )
 

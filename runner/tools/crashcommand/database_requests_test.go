@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 )
 
 func commitsNamed(names ...string) []transaction {

@@ -8,8 +8,8 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/sqlstate"
 	"chaosctl/faults/proxy"
-	"chaosctl/internal/sys/protocol"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/network/protocol"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // databaseRun is one run of a command on the cluster.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"chaosctl/cluster/sqlstate"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics"
 )
 

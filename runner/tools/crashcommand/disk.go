@@ -7,7 +7,7 @@ import (
 
 	"chaosctl/cluster/hook/diskcalls"
 	"chaosctl/cluster/hook/filecall"
-	"chaosctl/internal/sys/seccomp"
+	"chaosctl/internal/linux/seccomp"
 )
 
 const blockSize = 4096

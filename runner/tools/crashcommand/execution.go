@@ -15,10 +15,10 @@ import (
 	"chaosctl/cluster/disk/durable"
 	"chaosctl/cluster/hook/confine"
 	"chaosctl/cluster/hook/filecall"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/procs"
-	"chaosctl/internal/sys/seccomp"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/linux/seccomp"
+	"chaosctl/internal/stdlib/each"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/runner/crashplan"
 )
 

@@ -4,7 +4,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster/hook/filecall"
-	"chaosctl/internal/sys/workcopy"
+	"chaosctl/internal/files/workcopy"
 )
 
 // fileLog notes how one run has changed each file, by name.

@@ -8,7 +8,7 @@ import (
 	"os"
 	"slices"
 
-	"chaosctl/internal/sys/workcopy"
+	"chaosctl/internal/files/workcopy"
 )
 
 // maxText bounds the bytes of one file in which the rule looks for lines.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"chaosctl/cluster/hook/filecall"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"chaosctl/cluster/hook/confine"
 	"chaosctl/faults/proxy"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/runner/tools/up"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"unicode"
 
-	"chaosctl/internal/sys/workcopy"
+	"chaosctl/internal/files/workcopy"
 )
 
 // Limits of the search for a line within other lines, as in JSON or in a tar file. A shorter line would be found by chance.

@@ -16,8 +16,8 @@ import (
 	"chaosctl/cluster/disk/durable"
 	"chaosctl/cluster/hook/confine"
 	"chaosctl/cluster/hook/filecall"
-	"chaosctl/internal/sys/filetree"
-	"chaosctl/internal/sys/workcopy"
+	"chaosctl/internal/files/filetree"
+	"chaosctl/internal/files/workcopy"
 )
 
 // copyLimits ends the note on a sweep without an overlay.

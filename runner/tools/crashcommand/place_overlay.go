@@ -13,9 +13,9 @@ import (
 	"chaosctl/cluster/disk/durable"
 	"chaosctl/cluster/hook/confine"
 	"chaosctl/cluster/hook/filecall"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/overlay"
-	"chaosctl/internal/sys/workcopy"
+	"chaosctl/internal/files/workcopy"
+	"chaosctl/internal/linux/overlay"
+	"chaosctl/internal/stdlib/each"
 )
 
 var errNoOverlay = errors.New("no overlay")

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"chaosctl/internal/sys/workcopy"
+	"chaosctl/internal/files/workcopy"
 )
 
 // grade is the verdict on one file.

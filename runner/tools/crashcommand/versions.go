@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"chaosctl/cluster/hook/filecall"
-	"chaosctl/internal/sys/workcopy"
+	"chaosctl/internal/files/workcopy"
 )
 
 // versions knows what undisturbed runs make of each file.

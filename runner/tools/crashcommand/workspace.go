@@ -12,9 +12,9 @@ import (
 	"chaosctl/cluster/disk/durable"
 	"chaosctl/cluster/hook/confine"
 	"chaosctl/cluster/hook/filecall"
+	"chaosctl/internal/files/workcopy"
 	"chaosctl/internal/input/secret"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/workcopy"
+	"chaosctl/internal/stdlib/each"
 )
 
 // changes has the contents that differ from the user's files, by name.

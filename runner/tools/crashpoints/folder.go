@@ -15,10 +15,10 @@ import (
 
 	"chaosctl/cluster/disk/durable"
 	"chaosctl/cluster/disk/simdisk/drive"
+	"chaosctl/internal/files/keepdata"
 	"chaosctl/internal/input/bounded"
 	"chaosctl/internal/input/secret"
 	"chaosctl/internal/input/textfile"
-	"chaosctl/internal/sys/keepdata"
 	"chaosctl/metrics/history"
 	"chaosctl/runner"
 	"chaosctl/runner/crashplan"

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 
 	"chaosctl/cluster/system"
-	"chaosctl/internal/sys/filetree"
+	"chaosctl/internal/files/filetree"
 	"chaosctl/metrics"
 	"chaosctl/runner/cycle"
 	"chaosctl/runner/tools/crashpoints/calls"

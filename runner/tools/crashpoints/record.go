@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"chaosctl/cluster/system"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/runner"
 	"chaosctl/runner/load/application"
 	"chaosctl/runner/tools/crashpoints/crashnode"

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/runner/crashplan"
 	"chaosctl/runner/event"
 )

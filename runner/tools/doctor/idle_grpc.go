@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // grpcPrefix marks a peer that gets calls of gRPC, because no request of HTTP/1 can get a server_error.

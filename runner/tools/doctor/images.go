@@ -5,8 +5,8 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/lab/feature"
-	"chaosctl/internal/sys/procs"
-	"chaosctl/internal/sys/subid"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/linux/subid"
 )
 
 // Images starts a container as a campaign does before its first cycle, and says whether a lab of this host can run images.

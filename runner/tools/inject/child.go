@@ -14,7 +14,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/process/child"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner"
 	"chaosctl/runner/event"

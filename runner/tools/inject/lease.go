@@ -7,8 +7,8 @@ import (
 	"os"
 	"time"
 
-	"chaosctl/internal/sys/procs"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/stdlib/wait"
 )
 
 var errLapsed = errors.New("the lease lapsed while chaosctl was suspended, so the fault was healed early: a longer --lease allows more time")

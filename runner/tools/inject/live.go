@@ -6,7 +6,7 @@ import (
 	"errors"
 	"time"
 
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
 	"chaosctl/runner/tools/up/api"

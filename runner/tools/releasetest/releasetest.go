@@ -14,7 +14,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/labs/hostlab"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics"
 	"chaosctl/reports"
 	"chaosctl/reports/site"

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"chaosctl/internal/sys/buildinfo"
+	"chaosctl/internal/stdlib/buildinfo"
 	"chaosctl/metrics"
 	"chaosctl/runner"
 	"chaosctl/runner/campaign"

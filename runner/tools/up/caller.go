@@ -14,8 +14,8 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/labs/sandboxlab"
-	"chaosctl/internal/sys/privatetmp"
-	"chaosctl/internal/sys/relay"
+	"chaosctl/internal/linux/privatetmp"
+	"chaosctl/internal/network/relay"
 	"chaosctl/runner/tools/up/callers"
 )
 

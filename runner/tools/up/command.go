@@ -6,7 +6,7 @@ import (
 	"os/exec"
 	"syscall"
 
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 )
 
 // signalStatus plus the number of a signal is the exit status that a shell reports for it.

@@ -13,8 +13,8 @@ import (
 	"strings"
 
 	"chaosctl/cluster/sqlstate"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/userenv"
+	"chaosctl/internal/linux/userenv"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/runner/tools/up/api"
 	"chaosctl/runner/tools/up/live"
 )

@@ -6,7 +6,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"chaosctl/internal/sys/userenv"
+	"chaosctl/internal/linux/userenv"
 	"chaosctl/runner/tools/up/api"
 )
 

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster/hook/confine"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
 	"chaosctl/runner/tools/up/api"
 	"chaosctl/runner/tools/up/live"
 )

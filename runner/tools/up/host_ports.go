@@ -7,9 +7,9 @@ import (
 	"net/netip"
 	"os"
 
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/owner"
-	"chaosctl/internal/sys/relay"
+	"chaosctl/internal/network/owner"
+	"chaosctl/internal/network/relay"
+	"chaosctl/internal/stdlib/each"
 )
 
 // hostPorts are the loopback ports at which programs of the host reach the nodes of a sandbox, by node. That of the API may follow.

@@ -14,9 +14,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/sys/procs"
-	"chaosctl/internal/sys/redirect"
-	"chaosctl/internal/sys/relay"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/network/redirect"
+	"chaosctl/internal/network/relay"
 	"chaosctl/runner/tools/up/api"
 	"chaosctl/runner/tools/up/callers"
 )

@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"chaosctl/internal/sys/relay"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/network/relay"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // portFollower lets the ports that lead to a node refuse connections while it is down, as its own port does. It is safe for concurrent use.

@@ -13,8 +13,8 @@ import (
 
 	"chaosctl/cluster/process/child"
 	"chaosctl/cluster/process/image"
-	"chaosctl/internal/sys/subid"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/linux/subid"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/runner/event"
 	"chaosctl/runner/tools/up/api"
 	"chaosctl/runner/tools/up/live"

@@ -10,7 +10,7 @@ import (
 	"sync"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 )

@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/each"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 )

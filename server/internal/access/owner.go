@@ -5,8 +5,8 @@ import (
 	"net"
 	"net/http"
 
-	"chaosctl/internal/sys/owner"
-	"chaosctl/internal/sys/sandboxnet"
+	"chaosctl/internal/network/owner"
+	"chaosctl/internal/network/sandboxnet"
 )
 
 // NotOwnerMessage is the error for a request that IsForeign.

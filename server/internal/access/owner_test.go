@@ -9,7 +9,7 @@ import (
 	"net/netip"
 	"testing"
 
-	"chaosctl/internal/sys/owner"
+	"chaosctl/internal/network/owner"
 	"chaosctl/server/internal/access"
 )
 

@@ -9,7 +9,7 @@ import (
 	"chaosctl/cluster/system/guarantee"
 	"chaosctl/cmd/cli"
 	"chaosctl/internal/cli/appdoc"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/runner"
 )
 

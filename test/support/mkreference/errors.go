@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"chaosctl/cmd/cli"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 )
 
 func errorsPage() string {

@@ -9,7 +9,7 @@ import (
 	"chaosctl/cluster/hosts/attach"
 	"chaosctl/cluster/labs/attachlab"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/runner"
 	"chaosctl/runner/schedule"
 )

@@ -13,7 +13,7 @@ import (
 	"github.com/vishvananda/netlink/nl"
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // Active is an installed chain. It is watched, because the host may reload its firewall, or put a rule of its own first.

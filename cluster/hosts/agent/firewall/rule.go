@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 )
 
 // Flow selects TCP and UDP packets. It needs the ports of at least one side. The address on this host may be unspecified, for all

@@ -16,7 +16,7 @@ import (
 
 	"chaosctl/cluster/hosts/agent/journal"
 	"chaosctl/cluster/hosts/daemon"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

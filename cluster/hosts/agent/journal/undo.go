@@ -14,8 +14,8 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/hosts/agent/firewall"
 	"chaosctl/cluster/hosts/daemon"
-	"chaosctl/internal/sys/netspace"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/network/netspace"
 )
 
 // Undo says how to take back one change: by a signal, by removing a chain, or by a command. It is written before the change, and may

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/nfqueue"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/network/nfqueue"
 )
 
 // Effect says what happens to the packets of some links. By default, all are dropped.

@@ -17,7 +17,7 @@ import (
 	"chaosctl/cluster/hosts/agent/firewall"
 	"chaosctl/cluster/hosts/agent/links"
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
 	"chaosctl/test/sshhosts"
 )
 

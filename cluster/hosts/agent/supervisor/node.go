@@ -14,9 +14,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/sys/filetree"
-	"chaosctl/internal/sys/procs"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/files/filetree"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // Options are the settings of a Node.

@@ -15,7 +15,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/hosts/agent/supervisor"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
 	"chaosctl/test/needs"
 	"chaosctl/test/sshhosts"
 )

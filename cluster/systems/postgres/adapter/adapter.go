@@ -17,7 +17,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/systems/postgres/member"
-	"chaosctl/internal/sys/filetree"
+	"chaosctl/internal/files/filetree"
 )
 
 // MemberCommand is the hidden command of this executable that calls ServeMember.

@@ -14,7 +14,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/system"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 )
 
 var _ cluster.Transactor = (*Adapter)(nil)

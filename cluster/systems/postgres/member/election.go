@@ -7,7 +7,7 @@ import (
 	"os"
 	"time"
 
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // step looks at the other members and does what is due: to follow a new primary, or to become it.

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"chaosctl/describe/internal/request"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 )
 
 func main() {

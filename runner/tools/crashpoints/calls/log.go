@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"chaosctl/cluster/hook/filecall"
-	"chaosctl/internal/sys/nodepath"
-	"chaosctl/internal/sys/seccomp"
+	"chaosctl/internal/files/nodepath"
+	"chaosctl/internal/linux/seccomp"
 	"chaosctl/runner/crashplan"
 )
 

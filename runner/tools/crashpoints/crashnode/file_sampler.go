@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"chaosctl/cluster/disk/simdisk"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
 )
 

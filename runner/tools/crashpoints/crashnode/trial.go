@@ -13,7 +13,7 @@ import (
 	"chaosctl/cluster/hook/diskcalls"
 	"chaosctl/cluster/hook/filecall"
 	"chaosctl/internal/input/faultexpr"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/crashplan"
 	"chaosctl/runner/cycle"

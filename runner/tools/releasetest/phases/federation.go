@@ -11,8 +11,8 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/each"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics"
 	"chaosctl/runner"
 	"chaosctl/runner/cycle"

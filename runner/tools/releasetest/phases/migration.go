@@ -16,7 +16,7 @@ import (
 	"github.com/google/uuid"
 
 	"chaosctl/cluster/systems/postgres"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics"
 )
 

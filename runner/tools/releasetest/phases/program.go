@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
 )
 
 // commandTimeout bounds one command of the server's program, which normally takes milliseconds.

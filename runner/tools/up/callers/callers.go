@@ -11,8 +11,8 @@ import (
 	"os"
 	"sync"
 
-	"chaosctl/internal/sys/procs"
-	"chaosctl/internal/sys/redirect"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/network/redirect"
 )
 
 // Unknown stands for a process that has closed its connection already, or is outside the sandbox.

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"unicode"
 
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/procs"
-	"chaosctl/internal/sys/userenv"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/linux/userenv"
+	"chaosctl/internal/stdlib/each"
 )
 
 type process struct {

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
 )
 
 // child inherits the variables of its parent. A command that begins with @ gets its own.

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"chaosctl/cluster/labs/sandboxlab"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/runner/injection"
 )
 

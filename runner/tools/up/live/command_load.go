@@ -7,7 +7,7 @@ import (
 
 	"chaosctl/faults/fault"
 	"chaosctl/faults/proxy"
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 )
 
 // commandLoad is the fault.Requests and the fault.Pacer of a run. The user's command takes the place of the workload.

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
 	"chaosctl/runner/tools/up/api"
 )
 

@@ -15,7 +15,7 @@ import (
 
 	"chaosctl/faults/fault"
 	"chaosctl/internal/input/secret"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/linux/procs"
 	"chaosctl/runner/tools/up/api"
 )
 

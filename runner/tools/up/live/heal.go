@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/runner/tools/up/api"
 )
 

@@ -13,7 +13,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/input/secret"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/runner/cycle"
 	"chaosctl/runner/injection"
 	"chaosctl/runner/tools/up/api"

@@ -13,8 +13,8 @@ import (
 	"chaosctl/cluster/process/lifecycle"
 	"chaosctl/cluster/sqlstate"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/filetree"
-	"chaosctl/internal/sys/joined"
+	"chaosctl/internal/files/filetree"
+	"chaosctl/internal/stdlib/joined"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/leases"
 )
