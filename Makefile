@@ -17,7 +17,7 @@ show_names = echo '$(1)'; echo ' ' $(2) | fmt -w 100
 
 ##@ Build
 
-# Tests use the same flags where they can, also in test/gobuild, so that Go compiles each package once.
+# Tests use the same flags where they can, also in test/support/gobuild, so that Go compiles each package once.
 BUILD_FLAGS := -trimpath
 
 .PHONY: build

@@ -22,8 +22,8 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
 	"chaosctl/runner/cycle"
-	"chaosctl/test/fakelab"
-	"chaosctl/test/sshhosts"
+	"chaosctl/test/support/fakelab"
+	"chaosctl/test/support/sshhosts"
 )
 
 // borrowedLab is a user's lab whose fake nodes run before the cluster, and after it.

@@ -18,7 +18,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/sandbox"
-	"chaosctl/test/freeport"
+	"chaosctl/test/support/freeport"
 )
 
 func TestMain(m *testing.M) {

@@ -18,7 +18,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/sandbox"
-	"chaosctl/test/needs"
+	"chaosctl/test/support/needs"
 )
 
 // sandboxEnv is set to the name of the test that runs inside a sandbox.

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"chaosctl/internal/linux/cgroup"
-	"chaosctl/test/freeport"
+	"chaosctl/test/support/freeport"
 )
 
 // groupRuntime moves each node into a cgroup after its start, as the faults with limits do.

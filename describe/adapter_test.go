@@ -16,7 +16,7 @@ import (
 	"chaosctl/cluster/system"
 	"chaosctl/cluster/systems/examplestore"
 	"chaosctl/describe"
-	"chaosctl/test/systemtest"
+	"chaosctl/test/support/systemtest"
 )
 
 // storeCommand has the test binary run a node of the example store.

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
-	"chaosctl/test/freeport"
+	"chaosctl/test/support/freeport"
 )
 
 func TestCommandWords(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"chaosctl/faults/fault"
-	"chaosctl/test/needs"
+	"chaosctl/test/support/needs"
 )
 
 func TestConformanceInMemory(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/faults"
 	"chaosctl/faults/fault"
-	"chaosctl/test/needs"
+	"chaosctl/test/support/needs"
 )
 
 type countingNetwork struct {

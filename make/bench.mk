@@ -12,32 +12,32 @@ BENCH :=
 .PHONY: bench-cycle
 bench-cycle: NEEDS := iptables
 bench-cycle: deps build
-	@go run ./test/benchcycle $(BENCH)
+	@go run ./test/bench/benchcycle $(BENCH)
 
 # Measure what workers gain, and what the engine costs.
 .PHONY: bench-scale
 bench-scale: NEEDS := iptables
 bench-scale: deps build
-	@CGO_ENABLED=0 go build $(BUILD_FLAGS) -o bin/ ./test/benchscale/...
+	@CGO_ENABLED=0 go build $(BUILD_FLAGS) -o bin/ ./test/bench/benchscale/...
 	@exec bin/benchscale $(BENCH)
 
 # Compare chaosctl bench through a persistent client with the same driver in a plain loop.
 .PHONY: bench-client
 bench-client: NEEDS += python3 $(call missing_packages,zookeeper)
 bench-client: deps build
-	@python3 test/benchclient/bench.py $(BENCH)
+	@python3 test/bench/benchclient/bench.py $(BENCH)
 
 # Compare the memory server with etcd, Redis and PostgreSQL, which it installs if it can.
 .PHONY: bench-peers
 bench-peers: build
 	@$(MAKE) --no-print-directory deps NEEDS='etcd redis-server initdb' || echo "bench-peers: continuing without them"
-	@go build -o bin/benchpeers ./test/benchpeers
+	@go build -o bin/benchpeers ./server/test/benchpeers
 	@exec bin/benchpeers $(BENCH)
 
 # Measure how fast nodes catch up, and writes between nodes that are 150 ms apart.
 .PHONY: bench-catchup
 bench-catchup: build
-	@go build -o bin/benchpeers ./test/benchpeers
+	@go build -o bin/benchpeers ./server/test/benchpeers
 	@bin/benchpeers --scenario catchup --rounds 3 $(BENCH)
 	@bin/benchpeers --scenario latency $(BENCH)
 
@@ -45,14 +45,14 @@ bench-catchup: build
 .PHONY: bench-migrate
 bench-migrate: build
 	@$(MAKE) --no-print-directory deps NEEDS='initdb pgloader' || echo "bench-migrate: continuing without pgloader"
-	@go build -o bin/benchpeers ./test/benchpeers
+	@go build -o bin/benchpeers ./server/test/benchpeers
 	@bin/benchpeers --scenario migrate --rounds 3 $(BENCH)
 
 # Compare the search with that of other builds in five minutes. BENCH=-full measures the time to bugs.
 .PHONY: bench-search
 bench-search: NEEDS += $(if $(findstring -full,$(BENCH)),$(LIBRARY_NEEDS) $(APPLICATION_NEEDS))
 bench-search: deps build
-	@CGO_ENABLED=0 go build $(BUILD_FLAGS) -o bin/ ./test/benchsearch
+	@CGO_ENABLED=0 go build $(BUILD_FLAGS) -o bin/ ./test/bench/benchsearch
 	@exec bin/benchsearch $(BENCH)
 
 # Check that the search finds the public bugs, and not their symptoms in fixed versions.
@@ -64,13 +64,13 @@ bench-bugs: bench-search
 .PHONY: bench-commands
 bench-commands: NEEDS += python3 python3-venv npm sqlite3 ed rsync gcc
 bench-commands: deps build $(TOOLS)/commands/installed
-	@PATH="$$PATH:$$(go env GOROOT)/bin" test/commands/everyday bin/chaosctl $(TOOLS)/commands
+	@PATH="$$PATH:$$(go env GOROOT)/bin" test/suites/commands/everyday bin/chaosctl $(TOOLS)/commands
 
 # Measure what a crash point costs on databases of three sizes.
 .PHONY: bench-migrations
 bench-migrations: NEEDS += initdb mariadbd
 bench-migrations: deps build
-	@test/migrations/cost bin/chaosctl
+	@test/suites/migrations/cost bin/chaosctl
 
 # Flags of the table, such as SYSTEMS='--systems etcd --cycles 10'.
 SYSTEMS :=
@@ -79,5 +79,5 @@ SYSTEMS :=
 .PHONY: systems
 systems: NEEDS += initdb etcd redis-server nats-server
 systems: deps build
-	@go build -o bin/systemtable ./test/systemtable
+	@go build -o bin/systemtable ./test/bench/systemtable
 	@exec bin/systemtable $(SYSTEMS)

@@ -11,13 +11,13 @@ lint: lint-scripts $(GOLANGCI_LINT) ## check formatting and run the linters, whi
 	@$(GOLANGCI_LINT) run ./...
 	@go -C examples mod tidy -diff || { echo "examples/go.mod is not tidy: run make generate"; exit 1; }
 	@cd examples && ../$(GOLANGCI_LINT) run ./...
-	@cd test/planted && ../../$(GOLANGCI_LINT) run ./...
+	@cd test/services/planted && ../../$(GOLANGCI_LINT) run ./...
 
 .PHONY: lint-scripts
 lint-scripts: NEEDS := python3 python3-venv shellcheck
 lint-scripts: deps $(PYTHON_TOOLS)/mypy $(ACTIONLINT) ## check Python, shell and the jobs for CI services
 	@PATH="$(abspath $(PYTHON_TOOLS)):$$PATH" .ci/lint-scripts
-	@PATH="$(abspath $(PYTHON_TOOLS)):$(abspath $(dir $(ACTIONLINT))):$$PATH" test/deploy/lint-jobs
+	@PATH="$(abspath $(PYTHON_TOOLS)):$(abspath $(dir $(ACTIONLINT))):$$PATH" test/suites/deploy/lint-jobs
 
 # It also fails if govulncheck cannot read its database. That needs the internet, so neither .ci/run nor test-long runs it.
 .PHONY: vuln

@@ -20,7 +20,7 @@ CORES = $(shell nproc)
 packages_with = $(or $(sort $(patsubst %/,./%,$(dir $(shell git grep --untracked -l '^$(1)' -- '*_test.go')))),$(error no test file has $(1)))
 
 # The tests of earlier releases build those releases, so they have a stage of their own: compat.
-E2E_PACKAGES = $(filter-out ./test/compat,$(call packages_with,//go:build e2e))
+E2E_PACKAGES = $(filter-out ./test/suites/compat,$(call packages_with,//go:build e2e))
 
 # Tests start Python often, and the shim of a version manager such as pyenv makes each start ten times as slow.
 WITHOUT_SHIM = PATH="$$(python3 -c 'import sys; print(sys.executable)' 2>/dev/null | grep -vxF "$$(type -P python3)" | sed 's|/[^/]*$$|:|')$$PATH"
@@ -51,7 +51,7 @@ test-unit: deps build $(GOTESTSUM) ## run only the unit tests and the Example fu
 .PHONY: test-smoke
 test-smoke: TAGS := e2e
 test-smoke: deps build $(GOTESTSUM)
-	@CGO_ENABLED=0 $(call go_test,testname) -parallel $$(($(CORES) + 1)) -run 'Smoke$$' ./test/e2e
+	@CGO_ENABLED=0 $(call go_test,testname) -parallel $$(($(CORES) + 1)) -run 'Smoke$$' ./test/suites/e2e
 
 .PHONY: test-examples
 test-examples: NEEDS += etcd
@@ -62,7 +62,7 @@ test-examples: deps $(GOTESTSUM) ## test the module in examples/
 test-race-core: deps build $(GOTESTSUM) ## test the packages that run cycles with the race detector
 	@CGO_ENABLED=1 $(call go_test,pkgname) $(RACE) -p $$(($(CORES) + 1)) -parallel 2 $(call packages_with,//ci:race always)
 
-# test/e2e begins with tests that run one at a time, which leaves room for a second package.
+# test/suites/e2e begins with tests that run one at a time, which leaves room for a second package.
 .PHONY: test-e2e
 test-e2e: TAGS := e2e
 test-e2e: deps build $(GOTESTSUM) $(NFPM) ## run the programs with each real part once
@@ -77,7 +77,7 @@ test-integration: deps build $(GOTESTSUM) ## test the packages that need other s
 test-site: NEEDS := nodejs npm chromium
 test-site: deps build ## check the pages of chaosctl report and run --ui in a browser
 	@bin/chaosctl report --out bin/test-site reports/testdata >/dev/null
-	@cd test/browser && npm ci --no-audit --no-fund --silent && SITE="$(abspath bin/test-site)" RUN="$(abspath reports/testdata/example)" \
+	@cd test/suites/browser && npm ci --no-audit --no-fund --silent && SITE="$(abspath bin/test-site)" RUN="$(abspath reports/testdata/example)" \
 		CHAOSCTL="$(abspath bin/chaosctl)" CHROMIUM="$$(type -P chromium)" npm --silent test
 
 # Flags of go test, such as COMPAT='-run TestReleases/492d6fd2'.
@@ -86,7 +86,7 @@ COMPAT :=
 .PHONY: compat
 compat: TAGS := e2e,long
 compat: deps $(GOTESTSUM) ## check that the stored files of each release still open
-	@CGO_ENABLED=0 $(call go_test,testname) -parallel $$(($(CORES) + 2)) ./test/compat $(COMPAT)
+	@CGO_ENABLED=0 $(call go_test,testname) -parallel $$(($(CORES) + 2)) ./test/suites/compat $(COMPAT)
 
 # The targets that test-long runs. .github/workflows/ci.yml gives each a job.
 LONG_PARTS := test-sweeps compat test-race test-sdk simulate fuzz

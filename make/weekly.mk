@@ -31,23 +31,23 @@ test-systems: NEEDS += $(call missing_packages,$(RECIPES))
 test-systems: deps build
 	@CYCLES=$(CYCLES) examples/systems/test.sh bin/chaosctl $(addprefix examples/systems/,$(RECIPES))
 
-# The files in test/containers/parts to run.
-PARTS := $(notdir $(wildcard test/containers/parts/*))
+# The files in test/suites/containers/parts to run.
+PARTS := $(notdir $(wildcard test/suites/containers/parts/*))
 
 # Unpack real Docker and Kubernetes, and test services on them. Needs root and micromamba.
 .PHONY: test-containers
 test-containers: NEEDS += etcd curl ip pgrep openssl
 test-containers: deps build
-	@for part in $(PARTS); do test/containers/parts/$$part; done
+	@for part in $(PARTS); do test/suites/containers/parts/$$part; done
 
-# A regular expression for the trials of test/kernel/guest/trials to run, such as KERNEL='^root .*partition'.
+# A regular expression for the trials of test/suites/kernel/guest/trials to run, such as KERNEL='^root .*partition'.
 KERNEL :=
 
 # Boot Debian's kernel with systemd and cgroups v2, and try each mechanism in it. Needs root.
 .PHONY: test-kernel
 test-kernel: NEEDS := mmdebstrap linux.uml mke2fs
 test-kernel: deps build
-	@test/kernel/run '$(KERNEL)'
+	@test/suites/kernel/run '$(KERNEL)'
 
 TRIALS := 200
 
@@ -56,7 +56,7 @@ TRIALS := 200
 test-accidents: TAGS := e2e,long
 test-accidents: NEEDS += nft sshd ip pgrep curl systemd-analyze
 test-accidents: deps $(GOTESTSUM)
-	@CHAOSCTL_E2E_ACCIDENTS=$(TRIALS) CGO_ENABLED=0 $(GOTESTSUM) --format testname -- $(TEST_FLAGS) -parallel 4 ./test/e2e -run TestAccidents
+	@CHAOSCTL_E2E_ACCIDENTS=$(TRIALS) CGO_ENABLED=0 $(GOTESTSUM) --format testname -- $(TEST_FLAGS) -parallel 4 ./test/suites/e2e -run TestAccidents
 
 RUNTIMES := go java tokio uvloop node
 
@@ -64,7 +64,7 @@ RUNTIMES := go java tokio uvloop node
 .PHONY: test-runtimes
 test-runtimes: NEEDS += python3 python3-venv
 test-runtimes: deps build
-	@test/runtimes/run bin/chaosctl $(RUNTIMES)
+	@test/suites/runtimes/run bin/chaosctl $(RUNTIMES)
 
 $(TOOLS)/commands/installed: | deps
 	@python3 -m venv --clear $(@D)
@@ -77,8 +77,8 @@ $(TOOLS)/commands/installed: | deps
 .PHONY: test-commands
 test-commands: NEEDS += python3 python3-venv npm perl sqlite3 strace
 test-commands: deps build $(TOOLS)/commands/installed
-	@PATH="$$PATH:$$(go env GOROOT)/bin" test/commands/real-tools bin/chaosctl $(TOOLS)/commands
-	@test/commands/fixed-tools bin/chaosctl $(TOOLS)/fixed
+	@PATH="$$PATH:$$(go env GOROOT)/bin" test/suites/commands/real-tools bin/chaosctl $(TOOLS)/commands
+	@test/suites/commands/fixed-tools bin/chaosctl $(TOOLS)/fixed
 
 $(TOOLS)/migrations/installed: | deps
 	@/usr/bin/python3 -m venv --clear $(@D)
@@ -91,17 +91,17 @@ $(TOOLS)/migrations/installed: | deps
 .PHONY: test-migrations
 test-migrations: NEEDS += python3 python3-venv npm initdb mariadbd
 test-migrations: deps build $(TOOLS)/migrations/installed
-	@test/migrations/real-tools bin/chaosctl $(TOOLS)/migrations
+	@test/suites/migrations/real-tools bin/chaosctl $(TOOLS)/migrations
 
 # Run the example for JUnit under chaosctl up. Needs a JDK and Maven.
 .PHONY: test-junit
 test-junit: NEEDS += redis-server
 test-junit: deps build
-	@test/junit/run "$(abspath bin/chaosctl)"
+	@test/suites/junit/run "$(abspath bin/chaosctl)"
 
 CLIENTS := $(abspath $(TOOLS))/clients
 
-$(CLIENTS)/installed: $(addprefix test/realclients/testdata/,requirements.txt package.json) | deps
+$(CLIENTS)/installed: $(addprefix test/suites/realclients/testdata/,requirements.txt package.json) | deps
 	@python3 -m venv --clear $(@D)
 	@cp $^ $(@D)
 	@cd $(@D) && bin/pip install --quiet --disable-pip-version-check -r requirements.txt && npm install --no-audit --no-fund --silent
@@ -116,14 +116,14 @@ test-protocols: deps build $(CLIENTS)/installed
 	@examples/systems/from-conda-forge mongodb 8.3.7
 	@examples/systems/from-conda-forge mysql 8.4.2
 	@PATH="$(CLIENTS)/bin:$$PATH:/usr/sbin:$$(printf '%s\n' /usr/lib/postgresql/*/bin | tail -n 1)" NODE_PATH="$(CLIENTS)/node_modules" CGO_ENABLED=0 \
-		go test $(TEST_FLAGS) -v ./test/realclients
+		go test $(TEST_FLAGS) -v ./test/suites/realclients
 
 # Install the Antithesis SDKs for Go and Python, and check that campaigns read their assertions.
 .PHONY: test-assertions
 test-assertions: TAGS := e2e
 test-assertions: NEEDS += python3 python3-venv
 test-assertions: deps
-	@CHAOSCTL_E2E_SDKS=1 CGO_ENABLED=0 go test $(TEST_FLAGS) -v ./test/e2e -run 'TestServiceAssertions$$'
+	@CHAOSCTL_E2E_SDKS=1 CGO_ENABLED=0 go test $(TEST_FLAGS) -v ./test/suites/e2e -run 'TestServiceAssertions$$'
 
 # make test-long judges the first 5,000 of these services.
 JUDGE := -seeds 200000
@@ -132,7 +132,7 @@ JUDGE := -seeds 200000
 .PHONY: test-judge
 test-judge: TAGS := long
 test-judge:
-	@GOGC=800 CGO_ENABLED=0 go test $(TEST_FLAGS) -timeout 24h ./test/simservice -v $(JUDGE)
+	@GOGC=800 CGO_ENABLED=0 go test $(TEST_FLAGS) -timeout 24h ./test/suites/simservice -v $(JUDGE)
 
 # make test-e2e runs the first few of these campaigns. For a busy host: make test-liveness LIVENESS='-seeds 20 -busy 8'.
 LIVENESS := -seeds 150
@@ -141,7 +141,7 @@ LIVENESS := -seeds 150
 .PHONY: test-liveness
 test-liveness: TAGS := e2e
 test-liveness: deps
-	@CGO_ENABLED=0 go test $(TEST_FLAGS) ./test/drawnservice -v $(LIVENESS)
+	@CGO_ENABLED=0 go test $(TEST_FLAGS) ./test/suites/drawnservice -v $(LIVENESS)
 
 # A regular expression for the files in test/bugs to replay, such as BUGS='paused|nats'. The first word of a name is its system.
 BUGS := .
@@ -150,10 +150,10 @@ BUGS := .
 .PHONY: replay-bugs
 replay-bugs: NEEDS += ip mke2fs npm redis-server python3 python3-venv $(call missing_packages,$(filter $(RECIPES),$(sort $(shell ls test/bugs | sed 's/.yaml$$//' | grep -E '$(BUGS)' | cut -d- -f1))))
 replay-bugs: deps build
-	@CGO_ENABLED=0 go build $(BUILD_FLAGS) -o bin/ ./test/benchsearch
+	@CGO_ENABLED=0 go build $(BUILD_FLAGS) -o bin/ ./test/bench/benchsearch
 	@exec bin/benchsearch -out runs/replay-bugs -replay '$(BUGS)'
 
-# What billing and the applications in test/libraries need.
+# What billing and the applications in test/services/libraries need.
 LIBRARY_NEEDS := initdb redis-server mariadbd nats-server rabbitmq-server npm python3 python3-venv
 # What those in test/applications need besides. No program has the name of PHP's driver for MariaDB, so PHP is asked for that.
 APPLICATION_NEEDS = $(shell php -m 2>/dev/null | grep -qx mysqli || echo php-cli php-mysql)
@@ -164,9 +164,9 @@ test-half-done: NEEDS += python3 python3-venv initdb mariadbd jq $(APPLICATION_N
 test-half-done: deps build
 	@test/applications/half-done bin/chaosctl $(APPLICATIONS)
 
-# Check that each bug in test/libraries and test/engines shows with its buggy version alone. BUGS selects some. Needs root and micromamba.
+# Check that each bug in test/services/libraries and test/services/engines shows with its buggy version alone. BUGS selects some. Needs root and micromamba.
 .PHONY: test-libraries
 test-libraries: NEEDS += $(LIBRARY_NEEDS)
 test-libraries: deps build
-	@CGO_ENABLED=0 go build $(BUILD_FLAGS) -o bin/ ./test/benchsearch
+	@CGO_ENABLED=0 go build $(BUILD_FLAGS) -o bin/ ./test/bench/benchsearch
 	@exec bin/benchsearch -out runs/test-libraries -aimed -bugs '$(BUGS)'

@@ -17,7 +17,7 @@ import (
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/reports"
-	"chaosctl/test/needs"
+	"chaosctl/test/support/needs"
 )
 
 // gated adds a gate that is met, one that is missed, and one without data.

@@ -18,7 +18,7 @@ import (
 	"chaosctl/runner/schedule"
 	"chaosctl/runner/search"
 	"chaosctl/runner/workload"
-	"chaosctl/test/fakelab"
+	"chaosctl/test/support/fakelab"
 )
 
 // A starved cycle starts a new cluster, which must be prepared for the faults of the cycles after it.

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"chaosctl/server"
-	"chaosctl/test/freeport"
+	"chaosctl/test/support/freeport"
 )
 
 // node is a server in this process with its own database. It keeps its port when restarted.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"chaosctl/test/needs"
-	"chaosctl/test/postgres"
+	"chaosctl/test/support/needs"
+	"chaosctl/test/support/postgres"
 )
 
 // TestPostgresNode replicates between two nodes with files and one with a PostgreSQL database. Each of them misses writes and

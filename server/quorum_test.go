@@ -16,7 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"chaosctl/server/internal/memory"
-	"chaosctl/test/freeport"
+	"chaosctl/test/support/freeport"
 )
 
 // stubPeer answers pushes as scripted. Like ai-memory 0.6.0, it does not support pulls.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"chaosctl/test/needs"
-	"chaosctl/test/postgres"
+	"chaosctl/test/support/needs"
+	"chaosctl/test/support/postgres"
 )
 
 // TestUpdateMeetsRename has two nodes that need one copy change memories while the other one is down. One of them renames the memories.

@@ -20,7 +20,7 @@ import (
 	"go.uber.org/goleak"
 
 	"chaosctl/cluster/httpclient"
-	"chaosctl/test/freeport"
+	"chaosctl/test/support/freeport"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

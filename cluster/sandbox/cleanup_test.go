@@ -20,7 +20,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster/sandbox"
-	"chaosctl/test/needs"
+	"chaosctl/test/support/needs"
 )
 
 // attemptEnv identifies the processes of one attempt.

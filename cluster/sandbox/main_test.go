@@ -16,7 +16,7 @@ import (
 	"go.uber.org/goleak"
 
 	"chaosctl/cluster/sandbox"
-	"chaosctl/test/needs"
+	"chaosctl/test/support/needs"
 )
 
 // Variables that give the test binary another role. Their value is "1", or the name of the test for

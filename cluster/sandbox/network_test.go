@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster/sandbox"
-	"chaosctl/test/needs"
+	"chaosctl/test/support/needs"
 )
 
 func TestNetworkConnectsAllNodes(t *testing.T) {

@@ -34,7 +34,7 @@ func crowded(faults int) *history.History {
 	return h
 }
 
-// checkLabels estimates the boxes of texts. The tests in test/browser measure them.
+// checkLabels estimates the boxes of texts. The tests in test/suites/browser measure them.
 func checkLabels(t *testing.T, c charts.Chart) {
 	t.Helper()
 	type box struct {

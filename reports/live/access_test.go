@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"chaosctl/reports/live"
-	"chaosctl/test/needs"
-	"chaosctl/test/otheruser"
+	"chaosctl/test/support/needs"
+	"chaosctl/test/support/otheruser"
 )
 
 func TestOtherUsersNeedAToken(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"chaosctl/cluster/system/guarantee"
 	"chaosctl/runner/campaign"
 	"chaosctl/runner/catalog"
-	"chaosctl/test/fakelab"
+	"chaosctl/test/support/fakelab"
 )
 
 // planUnconfirmed plans a campaign for a store that has not promised to rejoin after a loss of data.

@@ -12,7 +12,7 @@ import (
 	"chaosctl/runner"
 	"chaosctl/runner/campaign"
 	"chaosctl/runner/catalog"
-	"chaosctl/test/fakelab"
+	"chaosctl/test/support/fakelab"
 )
 
 func TestMain(m *testing.M) {

@@ -13,7 +13,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/metrics"
 	"chaosctl/runner/event"
-	"chaosctl/test/fakelab"
+	"chaosctl/test/support/fakelab"
 )
 
 // listAs changes the rows that nodes list.

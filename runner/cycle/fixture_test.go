@@ -21,7 +21,7 @@ import (
 	"chaosctl/runner/event"
 	"chaosctl/runner/schedule"
 	"chaosctl/runner/workload"
-	"chaosctl/test/fakelab"
+	"chaosctl/test/support/fakelab"
 )
 
 // fixture is a runner with the defaults of a campaign, on a correct store in the fake lab. Tests change any of them before run.

@@ -5,7 +5,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/test/needs"
+	"chaosctl/test/support/needs"
 )
 
 func TestOnlyAFailedWriteShowsAFullDisk(t *testing.T) {

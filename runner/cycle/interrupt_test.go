@@ -11,7 +11,7 @@ import (
 	"chaosctl/metrics/check"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
-	"chaosctl/test/fakelab"
+	"chaosctl/test/support/fakelab"
 )
 
 // runUntilJudged runs a cycle, and ends its context when the first attempt has completed all of its stages.

@@ -10,7 +10,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/metrics"
 	"chaosctl/runner/event"
-	"chaosctl/test/fakelab"
+	"chaosctl/test/support/fakelab"
 )
 
 // use derives the resource usage of all nodes from the numbers of writes and of healed faults.

@@ -16,7 +16,7 @@ import (
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
 	"chaosctl/runner/load"
-	"chaosctl/test/fakelab"
+	"chaosctl/test/support/fakelab"
 )
 
 func (o outcome) wantOutage(words ...string) {

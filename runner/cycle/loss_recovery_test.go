@@ -12,7 +12,7 @@ import (
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 	"chaosctl/runner/load/application"
-	"chaosctl/test/fakelab"
+	"chaosctl/test/support/fakelab"
 )
 
 // cachingShop has a front end on node 0 that finds each order in its memory, until its restart.

@@ -11,7 +11,7 @@ import (
 	"chaosctl/runner/cycle"
 	"chaosctl/runner/event"
 	"chaosctl/runner/search"
-	"chaosctl/test/fakelab"
+	"chaosctl/test/support/fakelab"
 )
 
 func TestASearchSitsOutALimitOnce(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"chaosctl/runner/load"
 	"chaosctl/runner/load/application"
 	"chaosctl/runner/workload/operations"
-	"chaosctl/test/fakelab"
+	"chaosctl/test/support/fakelab"
 )
 
 // fakeShop is an application on the fake store.

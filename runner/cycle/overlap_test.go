@@ -12,7 +12,7 @@ import (
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
 	"chaosctl/runner/search"
-	"chaosctl/test/fakelab"
+	"chaosctl/test/support/fakelab"
 )
 
 // window returns the evidence of the first fault whose text begins so.

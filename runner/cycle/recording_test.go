@@ -13,7 +13,7 @@ import (
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
 	"chaosctl/runner/load"
-	"chaosctl/test/fakelab"
+	"chaosctl/test/support/fakelab"
 )
 
 func TestStatedRoutingMarksEveryRequest(t *testing.T) {

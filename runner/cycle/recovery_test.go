@@ -13,7 +13,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/metrics"
 	"chaosctl/runner/event"
-	"chaosctl/test/fakelab"
+	"chaosctl/test/support/fakelab"
 )
 
 // hasRestarted returns a flag that is set when killed nodes return.

@@ -13,7 +13,7 @@ import (
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
 	"chaosctl/runner/search"
-	"chaosctl/test/fakelab"
+	"chaosctl/test/support/fakelab"
 )
 
 const (

@@ -18,7 +18,7 @@ import (
 	"chaosctl/runner/event"
 	"chaosctl/runner/schedule"
 	"chaosctl/runner/search"
-	"chaosctl/test/fakelab"
+	"chaosctl/test/support/fakelab"
 )
 
 var clusters = flag.Int("clusters", 8, "number of clusters in TestGeneratedSchedulesPass")

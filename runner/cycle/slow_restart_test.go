@@ -8,7 +8,7 @@ import (
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/search"
-	"chaosctl/test/fakelab"
+	"chaosctl/test/support/fakelab"
 )
 
 func TestRestartMayTakeTheRecoveryLimit(t *testing.T) {

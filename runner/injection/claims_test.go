@@ -17,7 +17,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
 	"chaosctl/metrics/history"
-	"chaosctl/test/needs"
+	"chaosctl/test/support/needs"
 )
 
 type window = history.FaultWindow

@@ -20,7 +20,7 @@ import (
 	"chaosctl/faults/fault"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/injection"
-	"chaosctl/test/fakelab"
+	"chaosctl/test/support/fakelab"
 )
 
 // TestMain also serves the simulated drives of the faults on disks.

@@ -13,7 +13,7 @@ import (
 
 	"chaosctl/metrics"
 	"chaosctl/runner/reproducer"
-	"chaosctl/test/needs"
+	"chaosctl/test/support/needs"
 )
 
 // firstVersion must stay readable.

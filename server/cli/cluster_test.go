@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"chaosctl/test/freeport"
+	"chaosctl/test/support/freeport"
 )
 
 func TestClusterStatus(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"chaosctl/test/needs"
+	"chaosctl/test/support/needs"
 )
 
 // completionTest is a command line and the expected completions of its last word.

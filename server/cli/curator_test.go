@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"chaosctl/test/freeport"
+	"chaosctl/test/support/freeport"
 )
 
 // storeDuplicates stores two memories with the same content.

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"chaosctl/server"
-	"chaosctl/test/freeport"
+	"chaosctl/test/support/freeport"
 )
 
 // testDir runs commands in a new directory, which is also their home and holds the database.

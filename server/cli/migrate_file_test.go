@@ -13,7 +13,7 @@ import (
 	"zombiezen.com/go/sqlite/sqlitex"
 
 	"chaosctl/server"
-	"chaosctl/test/needs"
+	"chaosctl/test/support/needs"
 )
 
 // withoutPrivileges has root respect the permissions of files, by a user namespace that has none of their groups.

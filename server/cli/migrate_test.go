@@ -7,8 +7,8 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"chaosctl/server"
-	"chaosctl/test/needs"
-	"chaosctl/test/postgres"
+	"chaosctl/test/support/needs"
+	"chaosctl/test/support/postgres"
 )
 
 // TestMigrateAfterKill kills a migration while PostgreSQL creates the indexes, and repeats it at once.

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"chaosctl/test/freeport"
-	"chaosctl/test/needs"
-	"chaosctl/test/otheruser"
+	"chaosctl/test/support/freeport"
+	"chaosctl/test/support/needs"
+	"chaosctl/test/support/otheruser"
 )
 
 // statusForOtherUser sends a request from a socket of another user.

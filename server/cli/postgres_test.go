@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"chaosctl/test/needs"
-	"chaosctl/test/postgres"
+	"chaosctl/test/support/needs"
+	"chaosctl/test/support/postgres"
 )
 
 // TestPostgres runs commands on a PostgreSQL database. None may print its password.

@@ -16,7 +16,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"chaosctl/test/freeport"
+	"chaosctl/test/support/freeport"
 )
 
 // commandWithConfig returns the program with a configuration file in its home directory.

@@ -21,7 +21,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"chaosctl/test/freeport"
+	"chaosctl/test/support/freeport"
 )
 
 // serverProcess is a process of "ai-memory serve".

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/unicode"
 
-	"chaosctl/test/freeport"
+	"chaosctl/test/support/freeport"
 )
 
 func (d *testDir) write(t *testing.T, name, text string) string {

@@ -13,7 +13,7 @@ promised:
 system:
   name: bee-queue
   description:
-    path: test/libraries/bee-queue.yaml
+    path: test/services/libraries/bee-queue.yaml
     sha256: "143ef4e56456d144478165192e34857d7a5a398d5a9e230c30d53dbcb050a695"
   fingerprint: b094e531331142eb3ba41bdc463a8fee286d4b8aa7cb80d6c20867c14391a391
   judging_hash: fcd7b346f664cf8f471419b30c29ccb89ce4076930bee451fe83d56bbc6cc6f1

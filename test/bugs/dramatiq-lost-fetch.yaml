@@ -15,7 +15,7 @@ promised:
 system:
   name: dramatiq-jobs
   description:
-    path: test/libraries/dramatiq-jobs.yaml
+    path: test/services/libraries/dramatiq-jobs.yaml
     sha256: ae5e6105f7523c7ce5c2e0ab6117166a12d11031b635f0f9bf40e7c335e6ae48
   fingerprint: "8efd9ca2a7d32b5d77241a7028c4c9f431ad58cde9d21a30372439db27a85816"
   judging_hash: "1340c217990ac1a9827f17e39db21610d6b95b9d8bc720d5d9c95ae70682b586"

@@ -11,7 +11,7 @@ promised:
 system:
   name: duckdb-kv
   description:
-    path: test/engines/duckdb-kv.yaml
+    path: test/services/engines/duckdb-kv.yaml
     sha256: "952058a7d5c788112b8d9138d9dc6008512bc0f3dd2edccd470aa0eaa183e674"
   fingerprint: "410d08473d5600e86a6b6de793322c5ac1cf4b7109c6bfaa4b8ff82a0944af52"
   service_hash: f4b4a16bd0c63b7aeb8439ef6277d206b0e247e176c3bbf1e142092d615cadd8

@@ -13,7 +13,7 @@ promised:
 system:
   name: pogreb
   description:
-    path: test/engines/pogreb.yaml
+    path: test/services/engines/pogreb.yaml
     sha256: faeebf3a5910b011f8eb3128579d8d87cc504e002fb5e8a10d2bb37fc70d9932
   fingerprint: "14ab3a7c14a4b3d08c2d9b87d53bcd72ae3a5599e459fd4c649ddc3796daae9a"
   service_hash: "7c599e47a69c9ff4fef25d947ac26918934bc9e429b4f000c41fe3f663780f6c"

@@ -15,7 +15,7 @@ promised:
 system:
   name: saq-jobs
   description:
-    path: test/libraries/saq-jobs.yaml
+    path: test/services/libraries/saq-jobs.yaml
     sha256: "291074e85e61e8ebf51d8282ff65d296b994f225ea9d582c4e2c56219326d71f"
   fingerprint: "936411923f32a456af4664f33347fce9ab0e8a9e05c4436d33a1e5a57a96ffbf"
   judging_hash: "1340c217990ac1a9827f17e39db21610d6b95b9d8bc720d5d9c95ae70682b586"

@@ -13,7 +13,7 @@ promised:
 system:
   name: unqlite-kv
   description:
-    path: test/engines/unqlite-kv.yaml
+    path: test/services/engines/unqlite-kv.yaml
     sha256: cacdb9e2d19984ed97c1a1b5fe3af9df0cb82ad4784c28b83abf27edd658711e
   fingerprint: "86e8ada4ca19cf5425e7412a406cb113cc37cc457b82d55bfde11eb7744b8fd2"
   service_hash: "2397774c5b792061238ab91846575666d0f62132e64a91c1fa7e367a0976e7b3"

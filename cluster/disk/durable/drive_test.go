@@ -16,7 +16,7 @@ import (
 	"chaosctl/cluster/disk/durable"
 	"chaosctl/cluster/disk/simdisk"
 	"chaosctl/cluster/disk/simdisk/drive"
-	"chaosctl/test/needs"
+	"chaosctl/test/support/needs"
 )
 
 // The programs of this file have one thread and few steps, so that little hides the effect of each call.

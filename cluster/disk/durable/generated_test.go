@@ -16,7 +16,7 @@ import (
 	"chaosctl/cluster/disk/durable"
 	"chaosctl/cluster/disk/simdisk"
 	"chaosctl/cluster/disk/simdisk/drive"
-	"chaosctl/test/needs"
+	"chaosctl/test/support/needs"
 )
 
 var programCount = flag.Int("programs", 20, "the number of generated programs")

@@ -17,7 +17,7 @@ import (
 
 	"chaosctl/cluster/disk/simdisk"
 	"chaosctl/cluster/disk/simdisk/drive"
-	"chaosctl/test/needs"
+	"chaosctl/test/support/needs"
 )
 
 // writerEnv makes the test binary a writer. It contains a directory and a number of writes.

@@ -14,7 +14,7 @@ import (
 
 	"chaosctl/cluster/disk/simdisk"
 	"chaosctl/cluster/disk/simdisk/drive"
-	"chaosctl/test/needs"
+	"chaosctl/test/support/needs"
 )
 
 const block = drive.BlockSize

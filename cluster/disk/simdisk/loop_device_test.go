@@ -6,7 +6,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/test/needs"
+	"chaosctl/test/support/needs"
 )
 
 // TestDiskWithoutDeviceFile mounts a disk as in a container, whose /dev does not get the files of new devices.

@@ -18,7 +18,7 @@ import (
 	"chaosctl/cluster/hook/callhook"
 	"chaosctl/cluster/hook/filecall"
 	"chaosctl/cluster/hook/tracer"
-	"chaosctl/test/freeport"
+	"chaosctl/test/support/freeport"
 )
 
 // BenchmarkProfiledEtcd prints the CPU time of three observed members of etcd, and of their hooks, as a multiple of the usual one.

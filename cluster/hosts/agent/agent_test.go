@@ -23,7 +23,7 @@ import (
 	"chaosctl/cluster/hosts/agent"
 	"chaosctl/cluster/hosts/ssh"
 	"chaosctl/cluster/process/child"
-	"chaosctl/test/sshhosts"
+	"chaosctl/test/support/sshhosts"
 )
 
 func TestMain(m *testing.M) {

@@ -19,8 +19,8 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/hosts/daemon"
 	"chaosctl/internal/linux/procs"
-	"chaosctl/test/needs"
-	"chaosctl/test/sshhosts"
+	"chaosctl/test/support/needs"
+	"chaosctl/test/support/sshhosts"
 )
 
 var start = (*exec.Cmd).Start

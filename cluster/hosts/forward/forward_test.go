@@ -12,8 +12,8 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/hosts/forward"
-	"chaosctl/test/needs"
-	"chaosctl/test/otheruser"
+	"chaosctl/test/support/needs"
+	"chaosctl/test/support/otheruser"
 )
 
 func TestPortIsOpenOnlyWhileTheNodeListens(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/agent"
 
-	"chaosctl/test/sshhosts"
+	"chaosctl/test/support/sshhosts"
 )
 
 func write(t *testing.T, path, text string) string {

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"chaosctl/test/sshhosts"
+	"chaosctl/test/support/sshhosts"
 )
 
 const (

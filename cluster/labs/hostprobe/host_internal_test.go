@@ -22,7 +22,7 @@ import (
 	"chaosctl/cluster/process/child"
 	"chaosctl/cluster/process/container"
 	"chaosctl/faults/fault"
-	"chaosctl/test/needs"
+	"chaosctl/test/support/needs"
 )
 
 func TestMain(m *testing.M) {

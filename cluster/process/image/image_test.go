@@ -26,7 +26,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 
 	"chaosctl/cluster/process/container"
-	"chaosctl/test/images"
+	"chaosctl/test/support/images"
 )
 
 func must[T any](value T, err error) T {

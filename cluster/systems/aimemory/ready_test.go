@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"chaosctl/test/freeport"
+	"chaosctl/test/support/freeport"
 )
 
 func TestReadyWaitsForHealth(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"chaosctl/cluster"
-	"chaosctl/test/freeport"
+	"chaosctl/test/support/freeport"
 )
 
 const testTimeout = time.Minute

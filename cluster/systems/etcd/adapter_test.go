@@ -9,7 +9,7 @@ import (
 	"go.uber.org/goleak"
 
 	"chaosctl/cluster/systems/etcd"
-	"chaosctl/test/systemtest"
+	"chaosctl/test/support/systemtest"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -11,7 +11,7 @@ import (
 	"go.uber.org/goleak"
 
 	"chaosctl/cluster/systems/examplestore"
-	"chaosctl/test/freeport"
+	"chaosctl/test/support/freeport"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -10,7 +10,7 @@ import (
 
 	"chaosctl/cluster/system"
 	"chaosctl/cluster/systems/nats"
-	"chaosctl/test/systemtest"
+	"chaosctl/test/support/systemtest"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

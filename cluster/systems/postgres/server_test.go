@@ -12,7 +12,7 @@ import (
 	"go.uber.org/goleak"
 
 	"chaosctl/cluster/systems/postgres"
-	"chaosctl/test/needs"
+	"chaosctl/test/support/needs"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

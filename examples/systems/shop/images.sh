@@ -3,7 +3,7 @@
 set -euo pipefail
 here=$(dirname "$(realpath "$0")")
 out=$(realpath "${1:-$here}")
-mkimage() { go -C "$here/../../.." run ./test/images/mkimage "$@"; }
+mkimage() { go -C "$here/../../.." run ./test/support/images/mkimage "$@"; }
 folder_of() { /usr/bin/python3 -c "import os, $1; print(os.path.dirname($1.__file__))"; }
 
 mkimage -o "$out/app.tar" -tag localhost/shop-app -program /usr/bin/python3 -copy "$(folder_of os)" -copy "$(folder_of psycopg2)"

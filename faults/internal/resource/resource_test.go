@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster/lab"
-	"chaosctl/test/needs"
+	"chaosctl/test/support/needs"
 )
 
 func TestParseLimit(t *testing.T) {

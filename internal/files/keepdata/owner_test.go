@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"chaosctl/internal/files/keepdata"
-	"chaosctl/test/needs"
+	"chaosctl/test/support/needs"
 )
 
 func TestOnlyTheCallerOfSudoGetsTheCopy(t *testing.T) {

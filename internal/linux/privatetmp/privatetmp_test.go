@@ -13,7 +13,7 @@ import (
 
 	"chaosctl/cluster/sandbox"
 	"chaosctl/internal/linux/privatetmp"
-	"chaosctl/test/needs"
+	"chaosctl/test/support/needs"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"chaosctl/internal/linux/runas"
-	"chaosctl/test/needs"
+	"chaosctl/test/support/needs"
 )
 
 func TestUserReachesItsData(t *testing.T) {

@@ -20,7 +20,7 @@ import (
 	"chaosctl/runner/catalog"
 	"chaosctl/runner/cycle"
 	"chaosctl/runner/tools/checksystem"
-	"chaosctl/test/needs"
+	"chaosctl/test/support/needs"
 )
 
 // storeCommand has the test binary run a node of the example store.

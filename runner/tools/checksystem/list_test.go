@@ -9,7 +9,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/runner/cycle"
-	"chaosctl/test/fakelab"
+	"chaosctl/test/support/fakelab"
 )
 
 func TestPaginationIsFoundAtAnySpeed(t *testing.T) {

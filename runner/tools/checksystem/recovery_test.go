@@ -10,7 +10,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/system"
 	"chaosctl/runner/cycle"
-	"chaosctl/test/fakelab"
+	"chaosctl/test/support/fakelab"
 )
 
 // connectedStore has a persistent client.

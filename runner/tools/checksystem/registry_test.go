@@ -6,7 +6,7 @@ import (
 	"chaosctl/runner"
 	"chaosctl/runner/load"
 	"chaosctl/runner/workload"
-	"chaosctl/test/fakelab"
+	"chaosctl/test/support/fakelab"
 )
 
 func registryOf(kind system.Kind, l *fakelab.Lab) runner.Registry {

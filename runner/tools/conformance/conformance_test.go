@@ -23,7 +23,7 @@ import (
 	"chaosctl/runner"
 	"chaosctl/runner/catalog"
 	"chaosctl/runner/tools/conformance"
-	"chaosctl/test/needs"
+	"chaosctl/test/support/needs"
 )
 
 func TestMain(m *testing.M) {

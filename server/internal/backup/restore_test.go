@@ -12,7 +12,7 @@ import (
 
 	"chaosctl/server/internal/backup"
 	"chaosctl/server/internal/store/sqlite"
-	"chaosctl/test/needs"
+	"chaosctl/test/support/needs"
 )
 
 func restore(t *testing.T, from, db string, skipVerify bool) backup.RestoreResult {

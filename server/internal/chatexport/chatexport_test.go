@@ -15,7 +15,7 @@ import (
 
 	"chaosctl/server/internal/chatexport"
 	"chaosctl/server/internal/memory"
-	"chaosctl/test/needs"
+	"chaosctl/test/support/needs"
 )
 
 // writeFiles creates files in a new folder and returns its path.

@@ -14,7 +14,7 @@ import (
 	"zombiezen.com/go/sqlite"
 	"zombiezen.com/go/sqlite/sqlitex"
 
-	"chaosctl/test/needs"
+	"chaosctl/test/support/needs"
 )
 
 var update = flag.Bool("update", false, "write the tables that TestUnicode checks") //nolint:gochecknoglobals // a flag

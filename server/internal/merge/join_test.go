@@ -12,7 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"chaosctl/server/internal/memory"
-	"chaosctl/test/needs"
+	"chaosctl/test/support/needs"
 )
 
 var start = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)

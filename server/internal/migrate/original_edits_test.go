@@ -12,7 +12,7 @@ import (
 	"chaosctl/server/internal/migrate"
 	"chaosctl/server/internal/store"
 	"chaosctl/server/internal/store/postgres"
-	testserver "chaosctl/test/postgres"
+	testserver "chaosctl/test/support/postgres"
 )
 
 // destinations returns an empty database of each kind, and a function that opens it.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"chaosctl/server/internal/migrate"
-	testserver "chaosctl/test/postgres"
+	testserver "chaosctl/test/support/postgres"
 )
 
 // TestPostgresRefusals names PostgreSQL destinations that cannot be used. A dry run reports them, too, and accepts an empty database.

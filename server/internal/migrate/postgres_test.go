@@ -12,7 +12,7 @@ import (
 
 	"chaosctl/server/internal/migrate"
 	"chaosctl/server/internal/store/postgres"
-	testserver "chaosctl/test/postgres"
+	testserver "chaosctl/test/support/postgres"
 )
 
 // TestPostgres copies to PostgreSQL, again, and back.

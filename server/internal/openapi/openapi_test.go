@@ -13,7 +13,7 @@ import (
 	"go.uber.org/goleak"
 
 	"chaosctl/server/internal/openapi"
-	"chaosctl/test/openapitest"
+	"chaosctl/server/test/openapitest"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

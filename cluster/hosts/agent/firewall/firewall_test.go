@@ -12,7 +12,7 @@ import (
 	"go.uber.org/goleak"
 
 	"chaosctl/cluster/hosts/agent/firewall"
-	"chaosctl/test/sshhosts"
+	"chaosctl/test/support/sshhosts"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

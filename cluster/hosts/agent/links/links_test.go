@@ -18,7 +18,7 @@ import (
 	"chaosctl/cluster/hosts/agent/links"
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/linux/procs"
-	"chaosctl/test/sshhosts"
+	"chaosctl/test/support/sshhosts"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

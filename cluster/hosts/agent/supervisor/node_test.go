@@ -16,8 +16,8 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/hosts/agent/supervisor"
 	"chaosctl/internal/linux/procs"
-	"chaosctl/test/needs"
-	"chaosctl/test/sshhosts"
+	"chaosctl/test/support/needs"
+	"chaosctl/test/support/sshhosts"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -14,8 +14,8 @@ import (
 
 	"chaosctl/cluster/systems/postgres"
 	"chaosctl/cluster/systems/postgres/adapter"
-	"chaosctl/test/needs"
-	"chaosctl/test/systemtest"
+	"chaosctl/test/support/needs"
+	"chaosctl/test/support/systemtest"
 )
 
 func TestMain(m *testing.M) {

@@ -14,8 +14,8 @@ import (
 	programs "chaosctl/cluster/systems/postgres"
 	"chaosctl/metrics"
 	"chaosctl/runner/tools/releasetest/phases"
-	"chaosctl/test/gobuild"
-	"chaosctl/test/postgres"
+	"chaosctl/test/support/gobuild"
+	"chaosctl/test/support/postgres"
 )
 
 func parseDatabase(t *testing.T, url string) phases.Database {

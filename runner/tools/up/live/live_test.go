@@ -23,7 +23,7 @@ import (
 	"chaosctl/runner/injection"
 	"chaosctl/runner/tools/up/api"
 	"chaosctl/runner/tools/up/live"
-	"chaosctl/test/fakelab"
+	"chaosctl/test/support/fakelab"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"chaosctl/test/needs"
+	"chaosctl/test/support/needs"
 )
 
 var (

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"chaosctl/server/internal/store/sqlite"
-	"chaosctl/test/needs"
+	"chaosctl/test/support/needs"
 )
 
 // TestHistoriesOnSQLite runs some histories on real databases, too.

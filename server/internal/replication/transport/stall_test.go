@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/server/internal/replication"
-	"chaosctl/test/needs"
+	"chaosctl/test/support/needs"
 )
 
 // TestStalledConnectionIsReplaced loses all packets of the open connections, while new ones work. That is how the end of a

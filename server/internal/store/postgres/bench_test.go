@@ -15,7 +15,7 @@ import (
 	"chaosctl/server/internal/merge"
 	"chaosctl/server/internal/replication"
 	"chaosctl/server/internal/store/storetest"
-	testserver "chaosctl/test/postgres"
+	testserver "chaosctl/test/support/postgres"
 )
 
 // startServer starts a server that does not sync to the disk. To measure another one, set POSTGRES_TEST_SERVER to the URL of its

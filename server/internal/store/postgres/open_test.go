@@ -20,7 +20,7 @@ import (
 	"chaosctl/server/internal/store"
 	"chaosctl/server/internal/store/postgres"
 	"chaosctl/server/internal/store/storetest"
-	testserver "chaosctl/test/postgres"
+	testserver "chaosctl/test/support/postgres"
 )
 
 // TestServer tests what depends on the server. Its parts share one.

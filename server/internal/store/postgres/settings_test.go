@@ -10,7 +10,7 @@ import (
 
 	"chaosctl/server/internal/store/postgres"
 	"chaosctl/server/internal/store/storetest"
-	testserver "chaosctl/test/postgres"
+	testserver "chaosctl/test/support/postgres"
 )
 
 // testEncoding stores a text in a database whose clients have another encoding by default.

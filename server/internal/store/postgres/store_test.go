@@ -16,7 +16,7 @@ import (
 	"chaosctl/server/internal/store"
 	"chaosctl/server/internal/store/postgres"
 	"chaosctl/server/internal/store/storetest"
-	testserver "chaosctl/test/postgres"
+	testserver "chaosctl/test/support/postgres"
 )
 
 // serverEnv passes the URL of the server to the processes that the crash test starts.
