@@ -12,7 +12,7 @@ import (
 	"chaosctl/runner"
 )
 
-//go:generate go run ./mkreference ../../docs/reference
+//go:generate go run ../../test/support/mkreference ../../docs/reference
 
 const (
 	commandWidth = 12 // of the column with the names

@@ -10,7 +10,7 @@ func TestImports(t *testing.T) {
 	t.Parallel()
 	for _, p := range listPackages(t) {
 		if depthOf(slices.Concat(frameworkLayers(), serverLayers()), p.path()) < 0 {
-			t.Errorf("%s is in no layer: move it into one of the groups of docs/internals/architecture.md", p.path())
+			t.Errorf("%s is in no layer: move it into one of the folders of docs/internals/architecture.md", p.path())
 		}
 		for i, path := range slices.Concat(p.Imports, p.TestImports, p.XTestImports) {
 			imported, isOwn := relative(path)
@@ -34,12 +34,44 @@ func TestLayersNameExistingPackages(t *testing.T) {
 	}
 }
 
+func TestUpwardImportsAreFewAndNeeded(t *testing.T) {
+	t.Parallel()
+	if n := len(upwardImports()); n > maxUpwardImports {
+		t.Errorf("%d imports point upward, want at most %d", n, maxUpwardImports)
+	}
+	all := listPackages(t)
+	for _, e := range upwardImports() {
+		if !slices.ContainsFunc(all, func(p pkg) bool { return p.path() == e.from && slices.Contains(p.Imports, module+e.to) }) {
+			t.Errorf("%s does not import %s: remove it from upwardImports", e.from, e.to)
+		}
+	}
+}
+
+func TestNoFolderHasAThirdOfTheSource(t *testing.T) {
+	t.Parallel()
+	lines := map[string]int{}
+	total := 0
+	for _, p := range listPackages(t) {
+		folder, _, _ := strings.Cut(p.path(), "/")
+		for _, file := range p.GoFiles {
+			n := strings.Count(readFile(t, p.Dir+"/"+file), "\n")
+			lines[folder] += n
+			total += n
+		}
+	}
+	for folder, n := range lines {
+		if 3*n > total {
+			t.Errorf("%s has %d of %d lines, which is more than a third: split it", folder, n, total)
+		}
+	}
+}
+
 func TestArchitectureShowsTheLayers(t *testing.T) {
 	t.Parallel()
 	rest := readFile(t, "../../../docs/internals/architecture.md")
 	for _, l := range frameworkLayers() {
 		var found bool
-		if _, rest, found = strings.Cut(rest, "\n| "+l.name+" |"); !found {
+		if _, rest, found = strings.Cut(rest, "\n| `"+l.name+"`"); !found {
 			t.Fatalf("docs/internals/architecture.md lacks the layer %s, or has it in another place", l.name)
 		}
 	}
@@ -112,6 +144,11 @@ func TestForbiddenImports(t *testing.T) {
 		{"test/services/tinyserver", "server", true},
 		{"cmd/chaosctl", "runner", true},
 		{"internal/unlisted", "cluster", true},
+		{"internal/linux/new", "metrics/history", true},
+		{"describe", "runner/load", false},
+		{"describe/internal/request", "runner/load", true},
+		{"cluster/hook/new", "cluster/systems/etcd", true},
+		{"runner", "runner/catalog", true},
 	} {
 		got := objection(test.pkg, test.imported, false) != ""
 		if got != test.forbidden {

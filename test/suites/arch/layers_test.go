@@ -26,32 +26,42 @@ type layer struct {
 	packages
 }
 
-// basics are all that the framework and the server share.
-func basics() packages {
-	return packages{
-		"internal/input", "internal/stdlib/buildinfo", "internal/stdlib/each", "internal/stdlib/gcpace", "internal/network/owner", "internal/linux/procs",
-		"internal/network/sandboxnet", "internal/cli/appdoc", "internal/cli/argorder", "internal/cli/flagvalue", "internal/cli/termtext",
+// frameworkLayers returns the top-level folders as docs/internals/architecture.md lists them, from the top.
+func frameworkLayers() []layer {
+	return []layer{
+		{"test/", packages{"test", "server/test"}},
+		{"cmd/", packages{"cmd/chaosctl", "cmd/cli", root, "chaostest"}},
+		{"runner/", packages{"runner"}},
+		{"describe/", packages{"describe"}},
+		{"faults/", packages{"faults"}},
+		{"cluster/", packages{"cluster"}},
+		{"reports/", packages{"reports"}},
+		{"metrics/", packages{"metrics"}},
+		{"internal/", packages{"internal"}},
 	}
 }
 
-func interfaces() packages {
-	return packages{"cluster/.", "cluster/lab", "cluster/system", "faults/fault", "runner/load", "runner/event"}
-}
+// edge is one import.
+type edge struct{ from, to string }
 
-// frameworkLayers returns the layers of docs/internals/architecture.md, from the top. The core is below the built-ins, so no chain of imports
-// leads from it to one of them.
-func frameworkLayers() []layer {
-	return []layer{
-		{"tests", packages{"test"}},
-		{"programs", packages{"cmd/chaosctl", root, "chaostest", "internal/cli"}},
-		{"campaigns", packages{"runner/campaign", "runner/catalog", "runner/tools", "runner"}},
-		{"reports", packages{"reports"}},
-		{"built-ins", packages{"faults", "cluster", "runner/workload", "runner/workload", "runner/plugin", "internal/cluster"}},
-		{"core", packages{"runner"}},
-		{"hosts", packages{"cluster/hosts/agent", "cluster/hosts/attach", "cluster/hosts/ssh"}},
-		{"foundation", append(interfaces(), "internal/sys", "cluster/sandbox")},
-		{"verdicts", packages{"metrics", "metrics"}},
-		{"basics", basics()},
+// maxUpwardImports keeps the list below from replacing the layers.
+const maxUpwardImports = 30
+
+// upwardImports returns all imports against the order of the layers.
+func upwardImports() []edge {
+	return []edge{
+		// A description defines its own workload.
+		{"describe", "runner/load"},
+		{"describe", "runner/load/application"},
+		{"describe/internal/client", "runner/load"},
+		// An existing service says which faults it permits, and its lab has faults of its own.
+		{"cluster/hosts/attach", "faults/fault"},
+		{"cluster/labs/attachlab", "faults/fault"},
+		// Without namespaces, the lab itself relays the connections of its nodes.
+		{"cluster/labs/plainlab", "faults/proxy"},
+		// A child process responds with events.
+		{"cluster/labs/hostprobe", "runner/event"},
+		{"cluster/process/child", "runner/event"},
 	}
 }
 
@@ -64,7 +74,7 @@ func serverLayers() []layer {
 		{"store", inServer("/store")},
 		{"replication", inServer("/replication")},
 		{"domain", inServer("/memory", "/merge", "/fulltext", "/jsontext")},
-		{"basics", basics()},
+		{"internal/", packages{"internal"}},
 	}
 }
 
@@ -92,28 +102,62 @@ type restriction struct {
 	reason           string
 }
 
+// interfaces are the packages that users implement and call.
+func interfaces() packages {
+	return packages{"cluster/.", "cluster/lab", "cluster/system", "faults/fault", "runner/load", "runner/event"}
+}
+
+// mechanisms act on processes, disks and packets, and know no particular system, lab or fault.
+func mechanisms() packages {
+	return packages{"internal", "cluster/disk", "cluster/hook", "cluster/process", "cluster/sandbox", "cluster/sqlstate", "faults/proxy"}
+}
+
+// engine is the part of runner that gets all built-ins from a registry.
+func engine() packages {
+	return inRunner(".", "action", "assertions", "clients", "crashplan", "cycle", "effects", "fleet", "injection", "leases", "liveness",
+		"profiler", "repeat", "reproducer", "schedule", "search")
+}
+
+func inRunner(names ...string) (set packages) {
+	for _, name := range names {
+		set = append(set, "runner/"+name)
+	}
+	return set
+}
+
 func restrictions() []restriction {
-	public := slices.Concat(interfaces(), basics(), packages{"metrics/history", "metrics/check"})
-	publicAnd := func(more ...string) packages { return slices.Concat(public, more) }
+	foundation := slices.Concat(interfaces(), mechanisms())
+	builtInsMayUse := func(more ...string) packages {
+		return slices.Concat(foundation, packages{"metrics/history", "metrics/check"}, more)
+	}
 	const usesPublicAPI = "built-ins use the public API, as the code of users does"
 	return []restriction{
-		{of: packages{"cmd"}, only: packages{root, "runner/natsengine", "server/cli"}, reason: "main only calls a command line"},
-		{of: packages{"reports"}, only: append(basics(), "reports", "metrics", "metrics/problem"), reason: "a report depends only on stored files"},
-		{of: packages{"faults"}, except: packages{"faults/."}, only: publicAnd("faults/internal", "internal/sys"), reason: usesPublicAPI},
 		{
-			of:   packages{"cluster"},
-			only: publicAnd("cluster", "internal/sys", "cluster/hosts/attach", "cluster/system/guarantee"), reason: usesPublicAPI,
+			of: packages{"cmd/chaosctl", "cmd/ai-memory"}, only: packages{root, "runner/natsengine", "server/cli"},
+			reason: "main only calls a command line",
 		},
-		{of: packages{"runner/workload", "runner/plugin"}, only: publicAnd("metrics", "internal/sys"), reason: usesPublicAPI},
-		{of: packages{"runner/workload"}, only: publicAnd("metrics/."), reason: usesPublicAPI},
 		{
-			of: packages{"internal/cluster"}, only: publicAnd("internal/cluster", "internal/sys", "cluster/sandbox"),
+			of: packages{"runner"}, except: inRunner("campaign", "catalog", "natsengine", "tools", "workload", "plugin"),
+			only:   slices.Concat(foundation, engine(), packages{"cluster/hosts", "metrics"}),
+			reason: "the engine gets built-ins from a registry, and stores nothing",
+		},
+		{of: foundation, only: append(foundation, "metrics"), reason: "interfaces and mechanisms know no built-in"},
+		{of: packages{"faults"}, only: builtInsMayUse("faults/internal"), reason: usesPublicAPI},
+		{
+			of:     packages{"describe", "cluster/systems"},
+			only:   builtInsMayUse("describe", "cluster/systems", "cluster/httpclient", "cluster/hosts/attach"),
+			reason: usesPublicAPI,
+		},
+		{of: inRunner("workload", "plugin"), only: builtInsMayUse("metrics"), reason: usesPublicAPI},
+		{
+			of: packages{"cluster/labs", "cluster/hosts"}, only: builtInsMayUse("cluster/labs", "cluster/hosts"),
 			reason: "a lab knows no cycle, verdict, system or built-in fault",
 		},
+		{of: packages{"cluster/hosts"}, only: builtInsMayUse("cluster/hosts"), reason: "the engine uses hosts, and must know no lab"},
 		{
 			of:     inServer(""),
 			except: inServer("/service", "/store", "/replication", "/backup", "/migrate"),
-			only:   append(basics(), inServer("/service", "/memory", "/jsontext", "/access", "/openapi", "/chatexport")...),
+			only:   append(inServer("/service", "/memory", "/jsontext", "/access", "/openapi", "/chatexport"), "internal"),
 			reason: "features reach the store through the service",
 		},
 		{of: packages{"test/services/tinyserver", "test/suites/drawnservice"}, reason: "it is an independent implementation"},
@@ -132,15 +176,16 @@ func objection(pkg, imported string, isTest bool) string {
 	switch {
 	case from < 0:
 		return "it is in no layer"
-	case isTest && (to >= 0 || strings.HasPrefix(imported, "test/")):
+	case isTest && (to >= 0 || strings.HasPrefix(imported, "test/") || strings.HasPrefix(imported, "server/test/")):
 		return ""
 	case to < 0:
-		return "the framework and the server share only the basics"
-	case to < from:
+		return "the framework and the server share only internal/"
+	case to < from && !slices.Contains(upwardImports(), edge{pkg, imported}):
 		return "the layer " + layers[from].name + " is below the layer " + layers[to].name
 	}
 	for _, r := range restrictions() {
-		if r.of.has(pkg) && !r.except.has(pkg) && !r.only.has(imported) && !isWithin(imported, pkg) {
+		isOwnPart := isWithin(imported, pkg) && strings.Contains(pkg, "/") // the subpackages of a top-level folder are not its parts
+		if r.of.has(pkg) && !r.except.has(pkg) && !r.only.has(imported) && !isOwnPart {
 			return r.reason
 		}
 	}

@@ -65,7 +65,7 @@ func (p pkg) sourcePaths() []string {
 var goList = sync.OnceValues(func() ([]byte, error) {
 	list := exec.Command("go", "list", "-e", "-tags=integration,e2e,long",
 		"-json=ImportPath,Name,Dir,GoFiles,TestGoFiles,XTestGoFiles,Imports,Deps,TestImports,XTestImports", "./...")
-	list.Dir = filepath.Join("..", "..")
+	list.Dir = "../../.."
 	list.Stderr = os.Stderr
 	return list.Output()
 })

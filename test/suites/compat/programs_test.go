@@ -56,7 +56,8 @@ type programs struct {
 func buildPrograms(t *testing.T, source string) programs {
 	t.Helper()
 	p := programs{source: source, bin: t.TempDir()}
-	if err := gobuild.ProgramsOf(t.Context(), source, p.bin, "./cmd/chaosctl", "./cmd/ai-memory", "./test/services/tinyserver"); err != nil {
+	const tinyServer = "./test/...tinyserver" // its folder differs between releases
+	if err := gobuild.ProgramsOf(t.Context(), source, p.bin, "./cmd/chaosctl", "./cmd/ai-memory", tinyServer); err != nil {
 		t.Fatal(err)
 	}
 	return p

@@ -29,7 +29,7 @@ func TestCrontabLines(t *testing.T) {
 	needs.Namespaces(t)
 	seen := map[string]bool{}
 	for _, file := range []string{"docs/guides/ci.md", "deploy/crontab"} {
-		commands := cronCommands(readFile(t, "..", "..", file))
+		commands := cronCommands(readFile(t, "../../..", file))
 		if len(commands) == 0 {
 			t.Errorf("%s has no crontab line", file)
 		}

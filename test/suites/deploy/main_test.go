@@ -34,7 +34,7 @@ func run(m *testing.M) int {
 }
 
 func runMake(ctx context.Context, args ...string) ([]byte, error) {
-	return runMakeIn(ctx, filepath.Join("..", ".."), args...)
+	return runMakeIn(ctx, "../../..", args...)
 }
 
 func runMakeIn(ctx context.Context, dir string, args ...string) ([]byte, error) {

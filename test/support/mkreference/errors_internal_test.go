@@ -13,7 +13,7 @@ import (
 // TestEveryErrorCodeIsExplained takes the codes from the source, so that a new one cannot be forgotten.
 func TestEveryErrorCodeIsExplained(t *testing.T) {
 	t.Parallel()
-	files, err := filepath.Glob("../*.go")
+	files, err := filepath.Glob("../../../cmd/cli/*.go")
 	if err != nil {
 		t.Fatal(err)
 	}
