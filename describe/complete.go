@@ -35,9 +35,9 @@ func complete(d *Definition, m *mistakes) {
 	}
 	g := &d.Guarantees
 	if g.Consistency == "" {
-		g.Consistency = Eventual
+		g.Consistency = eventual
 	}
-	check(g.Consistency != Linearizable || d.readsKeys(), "guarantees.consistency", "linearizable needs read, which reads one key")
+	check(g.Consistency != linearizable || d.readsKeys(), "guarantees.consistency", "linearizable needs read, which reads one key")
 	_, hasCopies := m.positions["guarantees.copies"]
 	check(g.Copies > 0 || !hasCopies, "guarantees.copies", "%d must be at least 1", g.Copies)
 	if d.ReadAll != nil && d.ReadAll.NotFound == nil {

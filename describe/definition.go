@@ -138,8 +138,8 @@ type Guarantees struct {
 
 // Values of Guarantees.Consistency.
 const (
-	Linearizable = "linearizable"
-	Eventual     = "eventual"
+	linearizable = "linearizable"
+	eventual     = "eventual"
 )
 
 const defaultPort = 8080

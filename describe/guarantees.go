@@ -64,7 +64,7 @@ func (g *Guarantees) setFields() {
 		g.CatchesUp = &value
 	}
 	if p.Linearizable {
-		g.Consistency = Linearizable
+		g.Consistency = linearizable
 	}
 	if p.ExactlyOnce {
 		g.Delivery = exactlyOnce
@@ -81,7 +81,7 @@ func (g *Guarantees) statement() *guarantee.Statement {
 func (g *Guarantees) promised() history.Guarantees {
 	p := g.statement().Apply(history.Guarantees{Durable: true, Convergent: true, Bounded: true})
 	p.CatchesUp, p.Unsynced, p.ManualFailover = isTrue(g.CatchesUp), !isTrue(g.Synced), !g.Failover
-	p.Linearizable, p.ReadYourWrites, p.StaleReads = g.Consistency == Linearizable, g.ReadYourWrites, g.StaleReads
+	p.Linearizable, p.ReadYourWrites, p.StaleReads = g.Consistency == linearizable, g.ReadYourWrites, g.StaleReads
 	p.AtLeastOnce, p.ExactlyOnce = g.Delivery == atLeastOnce, g.Delivery == exactlyOnce
 	p.Ordered, p.DetectsCorruption = g.Ordered, g.DetectsCorruption
 	return p

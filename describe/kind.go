@@ -84,7 +84,7 @@ func kindOf(d *Definition) system.Kind {
 	for _, n := range s.topology.sections {
 		k.Defaults.NeedsPeers = k.Defaults.NeedsPeers || n.NeedsPeers
 	}
-	if c.Workload == "" && d.readsKeys() && (g.ReadYourWrites || g.Consistency == Linearizable) {
+	if c.Workload == "" && d.readsKeys() && (g.ReadYourWrites || g.Consistency == linearizable) {
 		k.Defaults.Workload = "mixed" // it reads single keys
 	}
 	if c.Workload == "" && k.Isolation != "" {

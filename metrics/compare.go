@@ -8,8 +8,8 @@ import (
 	"chaosctl/metrics/stats"
 )
 
-// CompareConfidence is the confidence of the intervals of a comparison.
-const CompareConfidence = 0.95
+// compareConfidence is the confidence of the intervals of a comparison.
+const compareConfidence = 0.95
 
 // Comparison compares two runs fault by fault.
 type Comparison struct {
@@ -51,7 +51,7 @@ type Proportion struct {
 	Interval stats.Interval `json:"interval"`
 }
 
-// RateComparison compares two rates. A change needs both a P below 1-CompareConfidence and an interval that
+// RateComparison compares two rates. A change needs both a P below 1-compareConfidence and an interval that
 // excludes 0, because the interval is approximate and too narrow for a handful of cycles.
 type RateComparison struct {
 	A          Proportion      `json:"a"`
@@ -68,7 +68,7 @@ type Sample struct {
 	P95 *float64 `json:"p95"`
 }
 
-// SampleComparison compares two samples. A change needs a P below 1-CompareConfidence.
+// SampleComparison compares two samples. A change needs a P below 1-compareConfidence.
 type SampleComparison struct {
 	A      Sample   `json:"a"`
 	B      Sample   `json:"b"`
@@ -79,7 +79,7 @@ type SampleComparison struct {
 // Compare compares the records of two runs. Faults match if all their parameters are equal, or if each run has
 // only one fault of that name.
 func Compare(a, b []Record) Comparison {
-	c := Comparison{Confidence: CompareConfidence, Differs: []string{}, Faults: []FaultComparison{}}
+	c := Comparison{Confidence: compareConfidence, Differs: []string{}, Faults: []FaultComparison{}}
 	groupsA, groupsB := groupByFault(a), groupByFault(b)
 	for _, group := range groupsA {
 		f := FaultComparison{Fault: group.spec}
@@ -177,7 +177,7 @@ func rateOfAttempts(records []Record, evaluate func(Record) (counts, event bool)
 			hasEvent[clusterOf(r)] = had || event
 		}
 	}
-	return Proportion{N: attempts, K: events, Interval: stats.ClopperPearson(events, attempts, CompareConfidence)}
+	return Proportion{N: attempts, K: events, Interval: stats.ClopperPearson(events, attempts, compareConfidence)}
 }
 
 // OnlyLacksCoverage reports whether the only problem of a cycle is that its faults affected too few writes.
@@ -217,10 +217,10 @@ func compareRates(a, b Proportion) RateComparison {
 	if a.N == 0 || b.N == 0 {
 		return c
 	}
-	difference, p := stats.Newcombe(b.K, b.N, a.K, a.N, CompareConfidence), stats.FisherExact(a.K, a.N, b.K, b.N)
+	difference, p := stats.Newcombe(b.K, b.N, a.K, a.N, compareConfidence), stats.FisherExact(a.K, a.N, b.K, b.N)
 	c.Difference, c.P, c.Change = &difference, &p, NoDifference
 	switch {
-	case p >= 1-CompareConfidence:
+	case p >= 1-compareConfidence:
 	case difference.Low > 0:
 		c.Change = Worse
 	case difference.High < 0:
@@ -256,7 +256,7 @@ func compareSamples(a, b []float64) SampleComparison {
 	}
 	p, shift := stats.MannWhitney(a, b)
 	c.P, c.Change = &p, NoDifference
-	if p < 1-CompareConfidence {
+	if p < 1-compareConfidence {
 		c.Change = Better
 		if shift > 0 {
 			c.Change = Worse

@@ -10,14 +10,14 @@ import (
 
 // Flags mark records that need attention.
 const (
-	FlagLostAcked     = "lost_acked"      // an acknowledged write is on no node
+	flagLostAcked     = "lost_acked"      // an acknowledged write is on no node
 	FlagRowsMissing   = "rows_missing"    // a live node had fewer rows than acknowledged keys
-	FlagRowsExtra     = "rows_extra"      // a node had more rows than writes were begun
-	FlagZeroAcked     = "zero_acked"      // no write was acknowledged
-	FlagPageFull      = "page_full"       // the last page of a read was full, so that rows may be missing
+	flagRowsExtra     = "rows_extra"      // a node had more rows than writes were begun
+	flagZeroAcked     = "zero_acked"      // no write was acknowledged
+	flagPageFull      = "page_full"       // the last page of a read was full, so that rows may be missing
 	FlagCountError    = "count_error"     // a node could not be read
-	FlagFaultNoEffect = "fault_no_effect" // no fault had an observed effect
-	FlagHealLate      = "heal_late"       // a fault lasted longer than planned, by more than healTolerance
+	flagFaultNoEffect = "fault_no_effect" // no fault had an observed effect
+	flagHealLate      = "heal_late"       // a fault lasted longer than planned, by more than healTolerance
 	FlagClockDisorder = "clock_disorder"  // times are out of order
 	FlagWritesMissing = "writes_missing"  // fewer operations were begun than planned
 )
@@ -35,16 +35,16 @@ func flags(x *model.Model, r *Record) []string {
 		name  string
 		isSet bool
 	}{
-		{FlagLostAcked, len(r.LostAcked) > 0},
+		{flagLostAcked, len(r.LostAcked) > 0},
 		{FlagRowsMissing, rows.tooFew},
-		{FlagRowsExtra, rows.tooMany},
-		{FlagZeroAcked, r.Checked() == 0 && x.Expectations.Family != history.Drivers},
-		{FlagPageFull, rows.pageFull},
+		{flagRowsExtra, rows.tooMany},
+		{flagZeroAcked, r.Checked() == 0 && x.Expectations.Family != history.Drivers},
+		{flagPageFull, rows.pageFull},
 		{FlagCountError, rows.unread},
-		{FlagFaultNoEffect, !x.IsControl() && !slices.ContainsFunc(x.FaultWindows, func(w history.FaultWindow) bool {
+		{flagFaultNoEffect, !x.IsControl() && !slices.ContainsFunc(x.FaultWindows, func(w history.FaultWindow) bool {
 			return w.Effective && x.AckWhileStopped(w) == nil
 		})},
-		{FlagHealLate, slices.ContainsFunc(x.FaultWindows, isHealedLate)},
+		{flagHealLate, slices.ContainsFunc(x.FaultWindows, isHealedLate)},
 		{FlagClockDisorder, x.ClockDisorder() != ""},
 		{FlagWritesMissing, x.Planned() != x.Expectations.Writes},
 	} {

@@ -73,7 +73,7 @@ func missingEvidence(r Record) []string {
 	problems.addIf(r.Writes != r.OK+r.QuorumNotMet+r.Fail, "writes is %d, which is not the sum of ok (%d), quorum_not_met (%d) and fail (%d)",
 		r.Writes, r.OK, r.QuorumNotMet, r.Fail)
 	for _, flag := range []string{
-		FlagLostAcked, FlagZeroAcked, FlagPageFull, FlagCountError, FlagFaultNoEffect, FlagClockDisorder, FlagWritesMissing,
+		flagLostAcked, flagZeroAcked, flagPageFull, FlagCountError, flagFaultNoEffect, FlagClockDisorder, FlagWritesMissing,
 	} {
 		problems.addIf(slices.Contains(r.Flags, flag), "the record has the flag %s", flag)
 	}
@@ -127,9 +127,9 @@ func legacyFlags(r Record) []string {
 		isSet bool
 	}{
 		{FlagRowsMissing, anyCount(func(n int) bool { return n < r.OK })},
-		{FlagRowsExtra, anyCount(func(n int) bool { return n > r.Writes })},
-		{FlagZeroAcked, r.OK == 0},
-		{FlagPageFull, anyCount(func(n int) bool { return n == legacyDefaultPage || n == legacyLargestPage })},
+		{flagRowsExtra, anyCount(func(n int) bool { return n > r.Writes })},
+		{flagZeroAcked, r.OK == 0},
+		{flagPageFull, anyCount(func(n int) bool { return n == legacyDefaultPage || n == legacyLargestPage })},
 		{FlagCountError, r.CountNode1 == nil || r.CountNode2 == nil},
 		{FlagWritesMissing, r.Writes != r.OK+r.QuorumNotMet+r.Fail},
 	} {

@@ -47,8 +47,8 @@ func CheckSuitable(s schedule.Schedule, service system.Kind, place lab.Kind) err
 	return checkOptions(s, service)
 }
 
-// CheckKnownToSuit is CheckSuitable for a schedule that the user has not named. It also refuses one that may not reach the system.
-func CheckKnownToSuit(s schedule.Schedule, service system.Kind, place lab.Kind) error {
+// checkKnownToSuit is CheckSuitable for a schedule that the user has not named. It also refuses one that may not reach the system.
+func checkKnownToSuit(s schedule.Schedule, service system.Kind, place lab.Kind) error {
 	if err := CheckSuitable(s, service, place); err != nil {
 		return err
 	}
@@ -94,7 +94,7 @@ func (r Registry) Supported(ctx context.Context, texts []string, settings cycle.
 	for _, text := range texts {
 		s, err := schedule.Parse(r.FaultsFor(service), text)
 		if err == nil {
-			err = CheckKnownToSuit(s, service, place)
+			err = checkKnownToSuit(s, service, place)
 		}
 		if err == nil {
 			err = s.CheckNodes(settings.With(s.Options).Nodes)

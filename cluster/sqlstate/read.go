@@ -65,7 +65,7 @@ func (state *State) read(ctx context.Context, servers []Server) error {
 			if err := s.readRows(ctx, table); err != nil {
 				return fmt.Errorf("%v: %w", name, err)
 			}
-			if state.values() > MaxValues {
+			if state.values() > maxValues {
 				return tooManyValues()
 			}
 		}
@@ -81,7 +81,7 @@ func (state *State) values() (sum int) {
 }
 
 func tooManyValues() error {
-	return fmt.Errorf("%w: its rows times their columns exceed %d million", ErrTooLarge, MaxValues/1_000_000)
+	return fmt.Errorf("%w: its rows times their columns exceed %d million", ErrTooLarge, maxValues/1_000_000)
 }
 
 // CheckSize returns ErrTooLarge much sooner than Read would.
@@ -93,8 +93,8 @@ func CheckSize(ctx context.Context, servers []Server) error {
 		if err != nil {
 			return err
 		}
-		if size += numbers[0]; size > MaxBytes {
-			return fmt.Errorf("%w: its tables and indexes exceed %d GiB", ErrTooLarge, MaxBytes>>30)
+		if size += numbers[0]; size > maxBytes {
+			return fmt.Errorf("%w: its tables and indexes exceed %d GiB", ErrTooLarge, maxBytes>>30)
 		}
 		tables, err := s.listTables(ctx)
 		if err != nil {
@@ -105,7 +105,7 @@ func CheckSize(ctx context.Context, servers []Server) error {
 			if err != nil {
 				return err
 			}
-			if values += numbers[0] * len(table.Columns); values > MaxValues {
+			if values += numbers[0] * len(table.Columns); values > maxValues {
 				return tooManyValues()
 			}
 		}
@@ -204,7 +204,7 @@ func (s session) listTables(ctx context.Context) (map[Object]*Table, error) {
 }
 
 func (s session) readRows(ctx context.Context, t *Table) error {
-	return s.query(ctx, s.selectRows(t, MaxValues/len(t.Columns)+1), t.addRow)
+	return s.query(ctx, s.selectRows(t, maxValues/len(t.Columns)+1), t.addRow)
 }
 
 func (d dialect) selectRows(t *Table, limit int) string {

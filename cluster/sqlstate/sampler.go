@@ -9,14 +9,14 @@ import (
 
 // Limits of a Sampler, which must read all tables several times in a second.
 const (
-	MaxSampledRows   = 20_000  // of a table; it leaves a larger one out
-	MaxSampledValues = 500_000 // rows times columns, in all other tables
+	maxSampledRows   = 20_000  // of a table; it leaves a larger one out
+	maxSampledValues = 500_000 // rows times columns, in all other tables
 )
 
 // Sample is the data of some servers at one moment.
 type Sample struct {
 	Tables map[Object]*SampledTable
-	Large  []Object // the tables that exceed MaxSampledRows
+	Large  []Object // the tables that exceed maxSampledRows
 }
 
 // SampledTable also has the numbers themselves, so that an amount can be followed in its row. They must not leave the process.
@@ -121,15 +121,15 @@ func (s *Sampler) read(ctx context.Context) (*Sample, error) {
 			if err != nil {
 				return nil, fmt.Errorf("%v: %w", name, err)
 			}
-			if table.Rows > MaxSampledRows {
+			if table.Rows > maxSampledRows {
 				delete(d.tables, name)
 				s.large = append(s.large, name)
 				continue
 			}
 			sample.Tables[name] = table
 			values += table.Rows * len(table.Columns)
-			if values > MaxSampledValues {
-				return nil, fmt.Errorf("%w: its rows times their columns exceed %d", ErrTooLarge, MaxSampledValues)
+			if values > maxSampledValues {
+				return nil, fmt.Errorf("%w: its rows times their columns exceed %d", ErrTooLarge, maxSampledValues)
 			}
 		}
 		if err := d.exec(ctx, "COMMIT"); err != nil {
@@ -172,5 +172,5 @@ func (s *Sampler) openDatabase(ctx context.Context, server Server, name string) 
 func (d *sampledDatabase) readTable(ctx context.Context, name Object) (*SampledTable, error) {
 	empty := d.tables[name]
 	table := &SampledTable{Table: Table{Columns: append([]Column{}, empty.Columns...)}}
-	return table, d.query(ctx, d.selectRows(empty, MaxSampledRows+1), table.AddRow)
+	return table, d.query(ctx, d.selectRows(empty, maxSampledRows+1), table.AddRow)
 }

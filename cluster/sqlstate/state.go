@@ -45,8 +45,8 @@ type Provider interface {
 
 // Limits of one server.
 const (
-	MaxValues = 30_000_000 // rows times columns, in all tables
-	MaxBytes  = 2 << 30    // of the tables and their indexes
+	maxValues = 30_000_000 // rows times columns, in all tables
+	maxBytes  = 2 << 30    // of the tables and their indexes
 )
 
 // ErrTooLarge means that a server exceeds a limit.

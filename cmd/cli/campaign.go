@@ -87,7 +87,7 @@ func (env Env) checkDatabase(ctx context.Context, database *phases.Database) err
 		return interrupted(signal)
 	}
 	if err != nil {
-		return &failure{ExitRefused, codeNoDatabase, fmt.Errorf("--%s: %w", flagPostgres, err)}
+		return &failure{exitRefused, codeNoDatabase, fmt.Errorf("--%s: %w", flagPostgres, err)}
 	}
 	return nil
 }

@@ -134,7 +134,7 @@ func (env Env) printRun(out io.Writer, run evaluatedRun, verbose bool) error {
 
 func unreadableRun(path string, err error) error {
 	if errors.Is(err, fs.ErrNotExist) {
-		return &failure{ExitUsage, codeNoRun, fmt.Errorf("run %s does not exist: give a campaign's folder or a records file", path)}
+		return &failure{exitUsage, codeNoRun, fmt.Errorf("run %s does not exist: give a campaign's folder or a records file", path)}
 	}
-	return &failure{ExitInconclusive, codeNoRun, fmt.Errorf("run %s: %w", path, err)}
+	return &failure{exitInconclusive, codeNoRun, fmt.Errorf("run %s: %w", path, err)}
 }

@@ -92,7 +92,7 @@ func (env Env) compare(c *cli.Context) error {
 		return outputError(err)
 	}
 	if c.Bool(flagFailOnWorse) && comparison.Worse() {
-		return &failure{status: ExitFail}
+		return &failure{status: exitFail}
 	}
 	return nil
 }

@@ -99,7 +99,7 @@ func (env Env) crashPointsTask(c *cli.Context) (t crashpoints.Task, _ *campaign.
 			}
 		}
 		if t, err = crashpoints.Open(c.Args().First()); err != nil {
-			return t, nil, &failure{ExitUsage, codeNoRun, err}
+			return t, nil, &failure{exitUsage, codeNoRun, err}
 		}
 		t.Campaign.FailFast = c.Bool(flagFailFast)
 		plan, err := campaign.OpenRecorded(env.Registry, t.Campaign, systemSettings(c))

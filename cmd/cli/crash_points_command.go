@@ -207,7 +207,7 @@ func (env commandSweeper) sweepCommand(c *cli.Context, task crashcommand.Task, e
 	}
 	task.Env = os.Environ()
 	if err := task.Prepare(given(c, flagOut, c.String), c.String(flagID)); err != nil {
-		return &failure{ExitRefused, codeOutput, err}
+		return &failure{exitRefused, codeOutput, err}
 	}
 	var plan *up.Plan
 	var system runner.Campaign
@@ -244,7 +244,7 @@ func (env commandSweeper) sweepCommand(c *cli.Context, task crashcommand.Task, e
 	if report == nil {
 		os.RemoveAll(task.Dir)
 		if errors.Is(err, crashcommand.ErrCannotCopy) {
-			return &failure{ExitRefused, codeOutput, err}
+			return &failure{exitRefused, codeOutput, err}
 		}
 		return err
 	}

@@ -49,7 +49,7 @@ func (env commandSweeper) planDatabase(c *cli.Context, task crashcommand.Task) (
 	}
 	plan.WithoutFaults()
 	if err := feature.Require(c.Context, plan.Host(), feature.FilterCalls); err != nil {
-		return nil, &failure{ExitRefused, codeFaultRefused, fmt.Errorf("the command was not run, because it could reach your real database: %w", err)}
+		return nil, &failure{exitRefused, codeFaultRefused, fmt.Errorf("the command was not run, because it could reach your real database: %w", err)}
 	}
 	if err := env.fetchImages(c, &plan.Campaign, plan.Service()); err != nil {
 		return nil, err
@@ -69,7 +69,7 @@ func (env commandSweeper) withDatabase(ctx context.Context, plan *up.Plan, sweep
 		}
 		switch err := sqlstate.CheckSize(ctx, cluster.Servers); {
 		case errors.Is(err, sqlstate.ErrTooLarge):
-			return &failure{ExitRefused, codeOutput, fmt.Errorf("%w; let setup fill in a sample of the data", err)}
+			return &failure{exitRefused, codeOutput, fmt.Errorf("%w; let setup fill in a sample of the data", err)}
 		case err != nil:
 			return fmt.Errorf("read the database: %w", err)
 		}

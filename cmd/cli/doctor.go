@@ -106,7 +106,7 @@ func supportStatus(results []doctor.FaultSupport) error {
 	case len(results):
 		return nil
 	case 0:
-		return &failure{status: ExitRefused}
+		return &failure{status: exitRefused}
 	}
-	return &failure{status: ExitInconclusive}
+	return &failure{status: exitInconclusive}
 }

@@ -29,12 +29,12 @@ func Execute(r runner.Registry) int {
 	}
 	if err := addSystemFolders(); err != nil {
 		fmt.Fprintln(os.Stderr, "error: set PATH:", err)
-		return ExitInconclusive
+		return exitInconclusive
 	}
 	executable, err := os.Executable()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "error: find this program:", err)
-		return ExitInconclusive
+		return exitInconclusive
 	}
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, child.StopSignals()...)

@@ -25,11 +25,11 @@ import (
 // number of the signal.
 const (
 	ExitPass         = 0 // every gating check passed
-	ExitFail         = 1 // the system broke a guarantee
-	ExitUsage        = 2 // invalid command line
-	ExitInconclusive = 3 // not enough evidence, or an error of the host or of chaosctl
-	ExitRefused      = 4 // this host cannot do it; nothing was started
-	ExitUnhealed     = 5 // a fault may still be active
+	exitFail         = 1 // the system broke a guarantee
+	exitUsage        = 2 // invalid command line
+	exitInconclusive = 3 // not enough evidence, or an error of the host or of chaosctl
+	exitRefused      = 4 // this host cannot do it; nothing was started
+	exitUnhealed     = 5 // a fault may still be active
 )
 
 // Stable codes of errors.
@@ -75,7 +75,7 @@ func (f *failure) Error() string {
 func (f *failure) Unwrap() error { return f.err }
 
 func usageError(format string, args ...any) error {
-	return &failure{ExitUsage, codeUsage, fmt.Errorf(format, args...)}
+	return &failure{exitUsage, codeUsage, fmt.Errorf(format, args...)}
 }
 
 // outputError reports that results could not be written.
@@ -83,7 +83,7 @@ func outputError(err error) error {
 	if err == nil {
 		return nil
 	}
-	return &failure{ExitInconclusive, codeOutput, err}
+	return &failure{exitInconclusive, codeOutput, err}
 }
 
 // failures splits joined errors and classifies each.
@@ -98,35 +98,35 @@ func classify(err error) *failure {
 	case errors.As(err, &classified):
 		return classified
 	case errors.As(err, &folder) && folder.IsLocked:
-		return &failure{ExitRefused, codeLocked, err}
+		return &failure{exitRefused, codeLocked, err}
 	case errors.As(err, &folder):
-		return &failure{ExitRefused, codeOutput, err}
+		return &failure{exitRefused, codeOutput, err}
 	case is[*campaign.StoreError](err):
-		return &failure{ExitInconclusive, codeOutput, err}
+		return &failure{exitInconclusive, codeOutput, err}
 	case is[*runner.FieldError](err), is[*campaign.InputError](err):
-		return &failure{ExitUsage, codeUsage, err}
+		return &failure{exitUsage, codeUsage, err}
 	case is[*fault.UnknownFaultError](err):
-		return &failure{ExitUsage, codeUnknownFault, err}
+		return &failure{exitUsage, codeUnknownFault, err}
 	case is[*fault.SyntaxError](err), is[*fault.ParameterError](err), is[*fault.ScheduleError](err):
-		return &failure{ExitUsage, codeBadParameter, err}
+		return &failure{exitUsage, codeBadParameter, err}
 	case is[*fault.UnsupportedError](err):
-		return &failure{ExitRefused, codeFaultRefused, err}
+		return &failure{exitRefused, codeFaultRefused, err}
 	case is[*sandbox.UnavailableError](err):
-		return &failure{ExitRefused, codeNoSandbox, err}
+		return &failure{exitRefused, codeNoSandbox, err}
 	case is[*lab.UnavailableError](err):
-		return &failure{ExitRefused, codeNoLab, err}
+		return &failure{exitRefused, codeNoLab, err}
 	case is[*fleet.Error](err):
-		return &failure{ExitRefused, codeEngine, err}
+		return &failure{exitRefused, codeEngine, err}
 	case is[*runner.BinaryError](err), is[*image.Error](err):
-		return &failure{ExitRefused, codeNoBinary, err}
+		return &failure{exitRefused, codeNoBinary, err}
 	case is[*attach.UnhealthyError](err):
-		return &failure{ExitRefused, codeUnhealthy, err}
+		return &failure{exitRefused, codeUnhealthy, err}
 	case errors.Is(err, attach.ErrUnconfirmed):
-		return &failure{ExitRefused, codeUnconfirmed, err}
+		return &failure{exitRefused, codeUnconfirmed, err}
 	case is[*plugin.Error](err):
-		return &failure{ExitRefused, codePlugin, err}
+		return &failure{exitRefused, codePlugin, err}
 	}
-	return &failure{ExitInconclusive, codeHarness, err}
+	return &failure{exitInconclusive, codeHarness, err}
 }
 
 // exitStatus returns the status with the highest priority.
@@ -144,15 +144,15 @@ func exitStatus(all []*failure) int {
 // come before refusals, because fixing them may change what is refused.
 func priority(status int) int {
 	switch status {
-	case ExitUnhealed:
+	case exitUnhealed:
 		return 6
-	case ExitUsage:
+	case exitUsage:
 		return 4
-	case ExitRefused:
+	case exitRefused:
 		return 3
-	case ExitFail:
+	case exitFail:
 		return 2
-	case ExitInconclusive:
+	case exitInconclusive:
 		return 1
 	case ExitPass:
 		return 0
@@ -170,9 +170,9 @@ func verdictFailure(v metrics.Verdict) error {
 	case metrics.Pass:
 		return nil
 	case metrics.Fail:
-		return &failure{status: ExitFail}
+		return &failure{status: exitFail}
 	}
-	return &failure{status: ExitInconclusive}
+	return &failure{status: exitInconclusive}
 }
 
 // stopFailure returns nil if a campaign ran to its end, or if its verdict explains the early stop.
@@ -185,19 +185,19 @@ func stopFailure(s *event.StopReason, signal os.Signal) error {
 	case event.FailedFast, event.EnoughEvidence:
 		return nil
 	case event.HealUnproven:
-		return &failure{ExitUnhealed, codeUnhealed, err}
+		return &failure{exitUnhealed, codeUnhealed, err}
 	case event.Interrupted:
 		return &failure{signalStatus(signal), codeInterrupted, err}
 	case event.WriteRefused:
-		return &failure{ExitInconclusive, codeWriteRefused, err}
+		return &failure{exitInconclusive, codeWriteRefused, err}
 	case event.Unhealthy:
-		return &failure{ExitInconclusive, codeUnhealthy, err}
+		return &failure{exitInconclusive, codeUnhealthy, err}
 	case event.PortConflict:
-		return &failure{ExitRefused, codeNoLab, err}
+		return &failure{exitRefused, codeNoLab, err}
 	case event.NotReady:
-		return &failure{ExitInconclusive, codeNotReady, err}
+		return &failure{exitInconclusive, codeNotReady, err}
 	}
-	return &failure{ExitInconclusive, codeHarness, err}
+	return &failure{exitInconclusive, codeHarness, err}
 }
 
 // signalStatus returns the status that a shell reports for a process that the signal ended.
@@ -205,7 +205,7 @@ func signalStatus(signal os.Signal) int {
 	if s, ok := signal.(syscall.Signal); ok {
 		return 128 + int(s)
 	}
-	return ExitInconclusive
+	return exitInconclusive
 }
 
 func is[E error](err error) bool {

@@ -44,7 +44,7 @@ func exportArchive(env Env, c *cli.Context) error {
 	env.warn(stored.Warnings)
 	f, err := campaign.FindFailure(stored, campaign.Selection{Fault: c.String(flagFault), Cycle: c.Int(flagCycle)})
 	if errors.Is(err, campaign.ErrNoFailure) {
-		return &failure{ExitUsage, codeNoRun, fmt.Errorf("%s has %w to pack", run, err)}
+		return &failure{exitUsage, codeNoRun, fmt.Errorf("%s has %w to pack", run, err)}
 	}
 	if err != nil {
 		return err

@@ -192,7 +192,7 @@ func (env Env) checkSystem(c *cli.Context) error {
 		}
 	}
 	if failed {
-		return &failure{status: ExitFail}
+		return &failure{status: exitFail}
 	}
 	fmt.Fprintf(env.Stderr, "All steps passed. Next: %s run --system %s\n", env.program(), oneLine(reports.ShellPath(c.Args().First())))
 	return nil

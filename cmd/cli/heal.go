@@ -66,12 +66,12 @@ func (env Env) heal(c *cli.Context) error {
 	}); signal != nil {
 		return interrupted(signal)
 	} else if err != nil {
-		return &failure{ExitUnhealed, codeUnhealed, err}
+		return &failure{exitUnhealed, codeUnhealed, err}
 	}
 	errs := []error{outputError(env.printHealing(results, c.String(flagOutput)))}
 	for _, r := range results {
 		if !r.Clean {
-			errs = append(errs, &failure{ExitUnhealed, codeUnhealed, errors.New(r.Error)})
+			errs = append(errs, &failure{exitUnhealed, codeUnhealed, errors.New(r.Error)})
 		}
 	}
 	return errors.Join(errs...)

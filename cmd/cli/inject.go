@@ -286,7 +286,7 @@ func (h *heldFault) report(c *cli.Context, r inject.Result) error {
 		all = append(all, held{faultName(w), w.Nodes, w.Effective, w.Reason, metrics.Milliseconds(lasted), w.Facts})
 		effect := ""
 		if !w.Effective {
-			effect, noEffect = ", without effect: "+w.Reason, &failure{status: ExitInconclusive}
+			effect, noEffect = ", without effect: "+w.Reason, &failure{status: exitInconclusive}
 		}
 		if c.String(flagOutput) == formatText {
 			fmt.Fprintln(out, oneLine(h.describeHold(w, lasted.Round(time.Millisecond))+effect))

@@ -27,9 +27,9 @@ func injectLive(env Env, c *cli.Context, client api.Client) error {
 	case err == nil:
 		return h.run(c, started)
 	case isResponse && refusal.Code == api.BadRequest:
-		return &failure{ExitUsage, codeBadParameter, err}
+		return &failure{exitUsage, codeBadParameter, err}
 	case isResponse && (refusal.Code == api.Unsupported || refusal.Code == api.NoTarget):
-		return &failure{ExitRefused, codeFaultRefused, err}
+		return &failure{exitRefused, codeFaultRefused, err}
 	}
 	return err
 }

@@ -75,9 +75,9 @@ func (env Env) checkJepsen(c *cli.Context) error {
 	}
 	file, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return &failure{ExitUsage, codeNoRun, fmt.Errorf("--%s: the file %s does not exist", flagJepsen, path)}
+		return &failure{exitUsage, codeNoRun, fmt.Errorf("--%s: the file %s does not exist", flagJepsen, path)}
 	} else if err != nil {
-		return &failure{ExitInconclusive, codeNoRun, err}
+		return &failure{exitInconclusive, codeNoRun, err}
 	}
 	defer file.Close()
 	ctx, cancel := context.WithTimeout(c.Context, c.Duration(flagTimeout))
@@ -85,7 +85,7 @@ func (env Env) checkJepsen(c *cli.Context) error {
 	result, err := jepsen.Check(ctx, file, model, level)
 	switch {
 	case err != nil:
-		return &failure{ExitInconclusive, codeNoRun, fmt.Errorf("%s: %w", path, err)}
+		return &failure{exitInconclusive, codeNoRun, fmt.Errorf("%s: %w", path, err)}
 	case c.Bool(flagQuiet) && result.Verdict == metrics.Pass:
 	case c.String(flagOutput) == formatJSON:
 		err = printJSON(env.Stdout, result)
@@ -123,7 +123,7 @@ func (env Env) exportJepsen(c *cli.Context) error {
 		cycles, level = cycles+1, h.Expectations.Isolation
 	}
 	if cycles == 0 {
-		return &failure{ExitUsage, codeNoRun, fmt.Errorf("%s %w", run, reports.ErrNoCycle)}
+		return &failure{exitUsage, codeNoRun, fmt.Errorf("%s %w", run, reports.ErrNoCycle)}
 	}
 	command := fmt.Sprintf("chaosctl check --%s FILE --%s %s", flagJepsen, flagModel, w.Model())
 	if level, err := history.ParseIsolation(string(level)); err == nil && w.Model() == jepsen.ListAppend {

@@ -87,7 +87,7 @@ func (env Env) listen(ctx context.Context, flag, address string, o live.Options)
 	o.Checkers = env.Registry.Checkers
 	server, err := live.Start(ctx, address, o)
 	if err != nil {
-		return nil, &failure{ExitRefused, codeOutput, fmt.Errorf("--%s: %w", flag, err)}
+		return nil, &failure{exitRefused, codeOutput, fmt.Errorf("--%s: %w", flag, err)}
 	}
 	return server, nil
 }

@@ -158,7 +158,7 @@ func openFailure(env Env, c *cli.Context) (*campaign.Failure, error) {
 	if selection != (campaign.Selection{}) {
 		err = fmt.Errorf("%w that matches --%s, --%s and --%s", err, flagFault, flagCycle, flagFailedCheck)
 	}
-	return nil, &failure{ExitUsage, codeNoRun, fmt.Errorf("%s has %w", c.Args().First(), err)}
+	return nil, &failure{exitUsage, codeNoRun, fmt.Errorf("%s has %w", c.Args().First(), err)}
 }
 
 func needsReproducer(flag string) error {

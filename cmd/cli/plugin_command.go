@@ -95,7 +95,7 @@ func (env Env) testPlugin(c *cli.Context) error {
 	if err := env.printPluginReport(test.report, c.String(flagOutput)); err != nil || test.report.Passed {
 		return outputError(err)
 	}
-	return &failure{status: ExitFail}
+	return &failure{status: exitFail}
 }
 
 func (env Env) printPluginReport(r pluginReport, format string) error {

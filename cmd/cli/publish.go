@@ -31,7 +31,7 @@ func automationFlags() []cli.Flag {
 		}},
 		&cli.StringFlag{Name: flagMetricsTextfile, Usage: "write the result as metrics to `FILE`, for the textfile collector of node-exporter", Action: func(_ *cli.Context, path string) error {
 			if info, err := os.Stat(filepath.Dir(path)); err != nil || !info.IsDir() {
-				return &failure{ExitRefused, codeOutput, fmt.Errorf("--%s: the folder %s does not exist", flagMetricsTextfile, filepath.Dir(path))}
+				return &failure{exitRefused, codeOutput, fmt.Errorf("--%s: the folder %s does not exist", flagMetricsTextfile, filepath.Dir(path))}
 			}
 			return nil
 		}},

@@ -56,7 +56,7 @@ func (env Env) report(c *cli.Context) error {
 		return usageError("%v", err)
 	}
 	if err != nil {
-		return &failure{ExitInconclusive, codeNoRun, err}
+		return &failure{exitInconclusive, codeNoRun, err}
 	}
 	if c.String(flagOutput) == formatJSON {
 		err = printJSON(env.Stdout, result)

@@ -133,7 +133,7 @@ func (env Env) newSelftest(c *cli.Context) (selftestRun, error) {
 func (t selftestRun) preflight(ctx context.Context) error {
 	var missing error
 	if info, err := os.Stat(t.Program); err != nil || info.IsDir() || info.Mode()&0o111 == 0 {
-		missing = &failure{ExitRefused, codeNoBinary, fmt.Errorf(
+		missing = &failure{exitRefused, codeNoBinary, fmt.Errorf(
 			"cannot run the mutants %s: it is not a program; build it with make mutants or use another --%s", t.Program, flagMutants)}
 	}
 	return errors.Join(missing, campaign.RequireSandbox(ctx, t.Healthy.Plan, "selftest"), t.Healthy.Preflight(ctx))

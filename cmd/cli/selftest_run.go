@@ -47,7 +47,7 @@ func (t selftestRun) run(c *cli.Context) error {
 	if err := cmp.Or(outputError(err), stopFailure(stopReason, signal)); err != nil || result.Passed {
 		return err
 	}
-	return &failure{status: ExitFail}
+	return &failure{status: exitFail}
 }
 
 // count counts cycles without printing them, because most cycles of mutants fail on purpose.

@@ -103,7 +103,7 @@ func (env Env) showCycle(c *cli.Context, selector reports.CycleSelector, cause *
 	run := c.Args().First()
 	info, h, err := reports.ReadCycle(run, selector)
 	if errors.Is(err, reports.ErrNoCycle) {
-		return &failure{ExitUsage, codeNoRun, err}
+		return &failure{exitUsage, codeNoRun, err}
 	}
 	if err != nil {
 		return unreadableRun(run, err)

@@ -82,7 +82,7 @@ func (env Env) findEngine(c *cli.Context) (*fleet.Conn, error) {
 			return conn, nil
 		}
 	}
-	return nil, &failure{ExitRefused, codeEngine, fmt.Errorf("no campaign of yours runs with an embedded engine in %s: give another folder, or --%s", dir, flagEngine)}
+	return nil, &failure{exitRefused, codeEngine, fmt.Errorf("no campaign of yours runs with an embedded engine in %s: give another folder, or --%s", dir, flagEngine)}
 }
 
 func printStatus(out io.Writer, s fleet.Status) error {

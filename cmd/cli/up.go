@@ -115,8 +115,8 @@ func runUp(env Env, c *cli.Context) error {
 	}
 	switch {
 	case errors.Is(err, live.ErrNeverReached):
-		return &failure{ExitInconclusive, codeNotReached, err}
-	case status == 0 || err != nil && classify(err).status == ExitRefused:
+		return &failure{exitInconclusive, codeNotReached, err}
+	case status == 0 || err != nil && classify(err).status == exitRefused:
 		return err
 	case err != nil:
 		return &failure{status, codeHarness, err}
@@ -182,7 +182,7 @@ func upOptions(env Env, c *cli.Context) (o up.Options, err error) {
 	if c.IsSet(flagLogs) {
 		o.Logs, err = filepath.Abs(expandAll([]string{c.String(flagLogs)})[0])
 		if err := cmp.Or(err, os.MkdirAll(o.Logs, 0o755)); err != nil {
-			return o, &failure{ExitRefused, codeOutput, fmt.Errorf("--%s: %w", flagLogs, err)}
+			return o, &failure{exitRefused, codeOutput, fmt.Errorf("--%s: %w", flagLogs, err)}
 		}
 	}
 	o.Dir, err = os.Getwd()

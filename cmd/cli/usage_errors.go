@@ -38,7 +38,7 @@ func argumentCount(least, most int, expected string) cli.BeforeFunc {
 }
 
 func onUsageError(c *cli.Context, err error, _ bool) error {
-	return &failure{ExitUsage, codeUsage, explainFlagError(c.Command, err)}
+	return &failure{exitUsage, codeUsage, explainFlagError(c.Command, err)}
 }
 
 // explainFlagError rewrites an error of the flag parser. It adds the nearest flag or the expected

@@ -178,13 +178,13 @@ func engineCommand(env Env) *cli.Command {
 		Action: func(c *cli.Context) error {
 			i := slices.IndexFunc(env.Registry.Programs, func(p cluster.Program) bool { return p.Name == fleet.ServerProgram })
 			if i < 0 {
-				return &failure{ExitRefused, codeEngine, fmt.Errorf("%s has no embedded engine: use chaosctl engine", env.program())}
+				return &failure{exitRefused, codeEngine, fmt.Errorf("%s has no embedded engine: use chaosctl engine", env.program())}
 			}
 			signal, err := env.withSignals(c.Context, func(ctx context.Context) error {
 				return env.Registry.Programs[i].Main(ctx, c.Args().Slice(), env.Stdin, env.Stderr)
 			})
 			if err != nil || signal == nil {
-				return &failure{ExitRefused, codeEngine, err}
+				return &failure{exitRefused, codeEngine, err}
 			}
 			return &failure{status: signalStatus(signal)}
 		},

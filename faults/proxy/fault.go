@@ -41,10 +41,10 @@ const (
 	MessagesDelayed     = "messages_delayed"
 	RequestsDuplicated  = history.RequestsDuplicated
 	MessagesReordered   = "messages_reordered"
-	LateMessagesRefused = "late_messages_refused"
+	lateMessagesRefused = "late_messages_refused"
 	RequestsHeldInVain  = "requests_not_overtaken"
 	RequestsFailed      = "requests_failed"
-	RequestsSpared      = "requests_spared"
+	requestsSpared      = "requests_spared"
 	RequestsUnfinished  = "requests_unfinished"
 	RefusalsPassed      = "refusals_passed"
 	CallersGaveUp       = "callers_gave_up"
@@ -151,7 +151,7 @@ func (f *Fault) HadEffect() bool {
 	case HTTPError:
 		return facts[RequestsFailed] > 0
 	}
-	return facts[MessagesReordered]+facts[LateMessagesRefused] > 0
+	return facts[MessagesReordered]+facts[lateMessagesRefused] > 0
 }
 
 func (f *Fault) count(fact string) {

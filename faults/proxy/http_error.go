@@ -63,7 +63,7 @@ func (f *httpFailer) choose(m *mark) bool {
 		return false
 	}
 	if f.Rand.Float64() >= f.Failure.Share && f.hasChosen {
-		f.facts[RequestsSpared]++
+		f.facts[requestsSpared]++
 		return false
 	}
 	f.hasChosen = true

@@ -104,7 +104,7 @@ func (f reorderer) reorderStream(c *conn, data []byte) error {
 	switch {
 	case !isLate:
 	case c.answersHaveEnded(): // a server may fence off the earlier connections of a peer, which is the defense under test
-		f.count(LateMessagesRefused)
+		f.count(lateMessagesRefused)
 	case err == nil:
 		f.count(MessagesReordered)
 	}

@@ -8,8 +8,8 @@ import (
 	"chaosctl/internal/input/storedfile"
 )
 
-// Schema names the kind of file, which docs/reference/records.md describes.
-const Schema = storedfile.HistorySchema
+// schema names the kind of file, which docs/reference/records.md describes.
+const schema = storedfile.HistorySchema
 
 // Errors of Decode.
 var (

@@ -61,7 +61,7 @@ type numberedList struct {
 func (e *encoder) history(info CycleInfo, h *History) error {
 	info.StartedAt = info.StartedAt.UTC()
 	err := e.out.Encode(fileHeader{
-		fileFormat: fileFormat{Schema, storedfile.Format, buildinfo.Writer()},
+		fileFormat: fileFormat{schema, storedfile.Format, buildinfo.Writer()},
 		Info:       info, History: *h, Operations: len(h.Operations), Observations: len(h.Observations),
 	})
 	if err != nil {

@@ -35,7 +35,7 @@ func (e LogEvent) String() string {
 
 // ParseLogEvent reads the text of LogEvent.String or QueueEvent.String.
 func ParseLogEvent(data string) (e LogEvent, err error) {
-	if _, err := ParseQueueEvent(data); err != nil {
+	if _, err := parseQueueEvent(data); err != nil {
 		return e, err
 	}
 	if json.Unmarshal([]byte(data), &e) != nil || e.Offset != nil && e.Partition == nil || len(e.Records) > 0 && e.Group == "" {

@@ -40,8 +40,8 @@ func (e QueueEvent) String() string {
 	return string(text)
 }
 
-// ParseQueueEvent reads the text of QueueEvent.String.
-func ParseQueueEvent(data string) (e QueueEvent, err error) {
+// parseQueueEvent reads the text of QueueEvent.String.
+func parseQueueEvent(data string) (e QueueEvent, err error) {
 	if json.Unmarshal([]byte(data), &e) == nil {
 		switch e.Type {
 		case Enqueue, DequeueEmpty, DequeueRefused, DequeueUnknown, Consumed, MaybeConsumed, Abandoned:

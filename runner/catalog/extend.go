@@ -33,7 +33,7 @@ func Extend(r runner.Registry, c runner.Campaign) (runner.Registry, error) {
 			r.Systems[i].Capabilities = append(slices.Clone(s.Capabilities), system.NextProgram)
 		}
 	}
-	if r, err = WithHosts(r, c); err != nil {
+	if r, err = withHosts(r, c); err != nil {
 		return r, err
 	}
 	return WithPlugins(withPlainLab(r, c), c.Plugins)

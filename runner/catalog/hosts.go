@@ -9,8 +9,8 @@ import (
 	"chaosctl/runner"
 )
 
-// WithHosts returns a registry whose only lab is on the hosts of a campaign, if that has any.
-func WithHosts(r runner.Registry, c runner.Campaign) (runner.Registry, error) {
+// withHosts returns a registry whose only lab is on the hosts of a campaign, if that has any.
+func withHosts(r runner.Registry, c runner.Campaign) (runner.Registry, error) {
 	if len(c.Hosts) == 0 {
 		return r, nil
 	}

@@ -187,12 +187,12 @@ const (
 	CrashPointFault = "power_cut" // its points include those of KillPointFault
 	KillPointFault  = "kill"
 	ErrorPointFault = "disk_error"
-	FullPointFault  = "disk_full"
+	fullPointFault  = "disk_full"
 )
 
 func (s Schedule) checkCrashPoints(nodes int) error {
 	faults := s.Faults()
-	hasPoints := len(faults) == 1 && slices.Contains([]string{CrashPointFault, KillPointFault, ErrorPointFault, FullPointFault}, faults[0].Spec.Name)
+	hasPoints := len(faults) == 1 && slices.Contains([]string{CrashPointFault, KillPointFault, ErrorPointFault, fullPointFault}, faults[0].Spec.Name)
 	if s.CrashPoints > 0 && (!hasPoints || s.IsTimed() || nodes != 1) {
 		return s.problem("crash_points needs one node and one power cut, kill, disk error or full disk without times, " +
 			"as in power_cut(torn=true) with(nodes=1,crash_points=30s)")

@@ -32,7 +32,7 @@ func (w Workload) start(env load.Env) (load.Workload, error) {
 	_, o.CanRead = system.(cluster.RowReader)
 	_, isSwapper := system.(cluster.Swapper)
 	o.CanSwap = isSwapper && !facts.LacksSwap
-	plan, err := NewPlan(o)
+	plan, err := newPlan(o)
 	if err != nil {
 		return load.Workload{}, err
 	}

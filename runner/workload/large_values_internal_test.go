@@ -6,7 +6,7 @@ import (
 )
 
 func TestLargeValuesAreFrequentAndBounded(t *testing.T) {
-	plan, err := NewPlan(Options{Workload: "large-values", Writes: 20_000, Clients: 4, Rand: rand.New(rand.NewPCG(1, 2))})
+	plan, err := newPlan(Options{Workload: "large-values", Writes: 20_000, Clients: 4, Rand: rand.New(rand.NewPCG(1, 2))})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -50,7 +50,7 @@ func (*rowStore) ReadAllFields(context.Context, cluster.NodeConfig, string) (clu
 
 func runMixed(t *testing.T, fields []cluster.Field, s cluster.System) []history.Operation {
 	t.Helper()
-	p, err := NewPlan(Options{
+	p, err := newPlan(Options{
 		Workload: "mixed", Writes: 3000, Clients: 8, Namespace: "ns", KeyPrefix: "c1", Tag: "seed", Fields: fields, CanRead: fields != nil,
 		Rand: rand.New(rand.NewPCG(1, 2)),
 	})

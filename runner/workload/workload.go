@@ -93,8 +93,8 @@ const (
 // isChange reports whether an action changes something.
 func (a action) isChange() bool { return a < readRow }
 
-// NewPlan plans the operations of a cycle.
-func NewPlan(o Options) (Plan, error) {
+// newPlan plans the operations of a cycle.
+func newPlan(o Options) (Plan, error) {
 	if o.Workload == "" {
 		o.Workload = Default
 	}

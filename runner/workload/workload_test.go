@@ -21,7 +21,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 func plan(t *testing.T, name string, writes, clients int) Plan {
 	t.Helper()
-	p, err := NewPlan(Options{
+	p, err := newPlan(Options{
 		Workload: name, Writes: writes, Clients: clients, Namespace: "ns", KeyPrefix: "c1", Tag: "seed",
 		Rand: rand.New(rand.NewPCG(1, 2)),
 	})
@@ -112,7 +112,7 @@ func TestPlansDependOnTheSeedOnly(t *testing.T) {
 			t.Errorf("%s: digests %s and %s, %d steps", w.Name, a.Digest(), b.Digest(), len(a.steps))
 		}
 	}
-	if _, err := NewPlan(Options{Workload: "haystack"}); err == nil || !strings.Contains(err.Error(), "inserts") {
+	if _, err := newPlan(Options{Workload: "haystack"}); err == nil || !strings.Contains(err.Error(), "inserts") {
 		t.Errorf("unknown workload: %v", err)
 	}
 }

@@ -15,8 +15,8 @@ import (
 	"chaosctl/cluster/hook/filecall"
 )
 
-// MaxRecordedBytes limits a recording, with the files that exist at its start.
-const MaxRecordedBytes = 1 << 30
+// maxRecordedBytes limits a recording, with the files that exist at its start.
+const maxRecordedBytes = 1 << 30
 
 // recorder reads what the calls have changed before each sync. Its methods do nothing for a nil recorder.
 type recorder struct {
@@ -47,8 +47,8 @@ func (r *recorder) emit(e Event) {
 			r.bytes += int64(len(name) + len(value))
 		}
 	}
-	if r.bytes > MaxRecordedBytes {
-		r.Gap = fmt.Sprintf("the node's files and their changes exceed %d MiB", MaxRecordedBytes>>20)
+	if r.bytes > maxRecordedBytes {
+		r.Gap = fmt.Sprintf("the node's files and their changes exceed %d MiB", maxRecordedBytes>>20)
 		return
 	}
 	r.Events = append(r.Events, e)

@@ -14,8 +14,8 @@ import (
 	"chaosctl/cluster/disk/simdisk/drive"
 )
 
-// MkfsProgram creates the file systems.
-const MkfsProgram = "mkfs.ext4"
+// mkfsProgram creates the file systems.
+const mkfsProgram = "mkfs.ext4"
 
 // size is the capacity of a disk in bytes. It takes only as much memory as was written.
 const size = 8 << 30
@@ -31,12 +31,12 @@ func format(ctx context.Context) (*os.File, error) {
 		return nil, errors.Join(err, memory.Close())
 	}
 	// Only the journal's header and one inode table are written, which takes milliseconds.
-	mkfs := exec.CommandContext(ctx, MkfsProgram, "-q", "-F", "-b", fmt.Sprint(drive.BlockSize), "-m", "0", "-N", "65536", "-J", "size=16",
+	mkfs := exec.CommandContext(ctx, mkfsProgram, "-q", "-F", "-b", fmt.Sprint(drive.BlockSize), "-m", "0", "-N", "65536", "-J", "size=16",
 		"-O", "^resize_inode,sparse_super2,flex_bg,metadata_csum",
 		"-E", "lazy_itable_init=1,lazy_journal_init=1,nodiscard,num_backup_sb=0,packed_meta_blocks=1", "/proc/self/fd/3")
 	mkfs.ExtraFiles = []*os.File{memory}
 	if output, err := mkfs.CombinedOutput(); err != nil {
-		return nil, errors.Join(fmt.Errorf("%s: %w: %s", MkfsProgram, err, strings.TrimSpace(string(output))), memory.Close())
+		return nil, errors.Join(fmt.Errorf("%s: %w: %s", mkfsProgram, err, strings.TrimSpace(string(output))), memory.Close())
 	}
 	return memory, nil
 }

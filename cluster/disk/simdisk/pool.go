@@ -31,8 +31,8 @@ func CheckAccess() error {
 		}
 		_ = unix.Close(fd)
 	}
-	if _, err := exec.LookPath(MkfsProgram); err != nil {
-		return fmt.Errorf("%s is not installed", MkfsProgram)
+	if _, err := exec.LookPath(mkfsProgram); err != nil {
+		return fmt.Errorf("%s is not installed", mkfsProgram)
 	}
 	return nil
 }

@@ -168,8 +168,8 @@ type Result struct {
 	Contacts
 }
 
-// ErrStart means that the program of a command is missing or cannot run.
-var ErrStart = errors.New("cannot start the command")
+// errStart means that the program of a command is missing or cannot run.
+var errStart = errors.New("cannot start the command")
 
 // Start starts a job. The caller must call Finish before it starts another one.
 func (s *Supervisor) Start(c Command, hook Hook) (*Job, error) {
@@ -179,7 +179,7 @@ func (s *Supervisor) Start(c Command, hook Hook) (*Job, error) {
 		return nil, fmt.Errorf("the parent process of the command has ended: %w", err)
 	}
 	if started.Error != "" {
-		return nil, fmt.Errorf("%w: %s", ErrStart, started.Error)
+		return nil, fmt.Errorf("%w: %s", errStart, started.Error)
 	}
 	j := &Job{Group: started.PID, Exited: make(chan struct{}), Ended: make(chan struct{}), launcher: s.launcher.Process.Pid}
 	go func() {

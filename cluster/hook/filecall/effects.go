@@ -60,7 +60,7 @@ type Effect struct {
 // The reasons why calls are hidden.
 const (
 	UsesRing        = "the node uses io_uring"
-	UsesAIO         = "the node uses AIO"
+	usesAIO         = "the node uses AIO"
 	IsUninspectable = "a process of the node cannot be inspected"
 )
 
@@ -158,7 +158,7 @@ func (e *Effect) decodeOther(number int, args [6]uint64) {
 	case unix.SYS_IO_URING_SETUP:
 		e.hide(UsesRing)
 	case unix.SYS_IO_SETUP:
-		e.hide(UsesAIO)
+		e.hide(usesAIO)
 	default:
 		e.decodeAttributes(number)
 	}

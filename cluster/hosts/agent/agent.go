@@ -30,8 +30,8 @@ const (
 	DefaultDir   = "/var/lib/chaosctl-host"
 )
 
-// SudoPasswordVariable names the environment variable with the password for sudo. By default, it is that for SSH.
-const SudoPasswordVariable = "CHAOSCTL_SUDO_PASSWORD" //nolint:gosec // it is a name
+// sudoPasswordVariable names the environment variable with the password for sudo. By default, it is that for SSH.
+const sudoPasswordVariable = "CHAOSCTL_SUDO_PASSWORD" //nolint:gosec // it is a name
 
 // Options say how agents run. They hold no secret, so that a campaign can store them.
 type Options struct {
@@ -109,11 +109,11 @@ type LostError struct {
 }
 
 func (e *LostError) Error() string {
-	return fmt.Sprintf("host %s: %s; it heals its faults within %v, and %s confirms that", e.Host, e.Reason, e.Lease, cmp.Or(e.healCommand, HealCommand(e.Host)))
+	return fmt.Sprintf("host %s: %s; it heals its faults within %v, and %s confirms that", e.Host, e.Reason, e.Lease, cmp.Or(e.healCommand, healCommand(e.Host)))
 }
 
-// HealCommand returns the command that heals a host by hand.
-func HealCommand(host string) string {
+// healCommand returns the command that heals a host by hand.
+func healCommand(host string) string {
 	if host == "localhost" { // which needs no SSH
 		return "chaosctl heal"
 	}
@@ -121,7 +121,7 @@ func HealCommand(host string) string {
 }
 
 // HealCommand returns the command that heals the host of the agent by hand.
-func (a *Agent) HealCommand() string { return cmp.Or(a.healCommand, HealCommand(a.Name)) }
+func (a *Agent) HealCommand() string { return cmp.Or(a.healCommand, healCommand(a.Name)) }
 
 var errClosed = errors.New("the session is closed")
 

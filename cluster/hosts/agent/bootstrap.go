@@ -54,7 +54,7 @@ func connect(ctx context.Context, host string, o Options, self filetree.File, ag
 	}
 	b := bootstrap{
 		host: host, login: o.SSH, self: self, settings: o.settings(), agree: agree,
-		sudoPassword: cmp.Or(env.Secret(SudoPasswordVariable), env.Secret(ssh.PasswordVariable)),
+		sudoPassword: cmp.Or(env.Secret(sudoPasswordVariable), env.Secret(ssh.PasswordVariable)),
 	}
 	s, err := b.run(ctx, "keep")
 	if err != nil && b.mayBeDamaged {
@@ -116,11 +116,11 @@ func (b *bootstrap) explainEnd(session *ssh.Session, sudo *sudoDialog) error {
 	case b.isRoot:
 		return fmt.Errorf("cannot start the agent in %s: %s; choose another folder with --host-dir", b.settings.Dir, words)
 	case sudo.prompts > 1:
-		return fmt.Errorf("sudo refuses the password of %s: correct %s", session.User, SudoPasswordVariable)
+		return fmt.Errorf("sudo refuses the password of %s: correct %s", session.User, sudoPasswordVariable)
 	case !b.settings.Control.Server.IsValid():
 		return fmt.Errorf("cannot run sh: %s", words)
 	}
-	return fmt.Errorf("%s cannot become root (%s): log in as root, allow sudo without a password, or set %s", session.User, words, SudoPasswordVariable)
+	return fmt.Errorf("%s cannot become root (%s): log in as root, allow sudo without a password, or set %s", session.User, words, sudoPasswordVariable)
 }
 
 // converse answers the scripts until the agent is ready.

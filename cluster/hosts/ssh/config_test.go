@@ -99,7 +99,7 @@ func TestEncryptedKeysAndTheAgent(t *testing.T) {
 	if err := logIn(keys); err == nil || !strings.Contains(err.Error(), "has a passphrase") {
 		t.Errorf("without the passphrase: %v", err)
 	}
-	t.Setenv(PassphraseVariable, "phrase")
+	t.Setenv(passphraseVariable, "phrase")
 	if err := logIn(keys); err != nil {
 		t.Errorf("with the passphrase: %v", err)
 	}

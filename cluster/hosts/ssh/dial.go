@@ -23,7 +23,7 @@ import (
 // The environment variables with secrets.
 const (
 	PasswordVariable   = userenv.SSHPassword   // for hosts
-	PassphraseVariable = userenv.SSHPassphrase // for key files
+	passphraseVariable = userenv.SSHPassphrase // for key files
 )
 
 const (

@@ -133,8 +133,8 @@ func (l *login) readKey(file string, inAgent []ssh.Signer) (ssh.Signer, error) {
 	case !isEncrypted:
 		return nil, fmt.Errorf("%s is no private key", file)
 	}
-	if signer, err = ssh.ParsePrivateKeyWithPassphrase(text, []byte(l.config.env.Secret(PassphraseVariable))); err != nil {
-		return nil, fmt.Errorf("%s has a passphrase: load it with ssh-add, or set %s", file, PassphraseVariable)
+	if signer, err = ssh.ParsePrivateKeyWithPassphrase(text, []byte(l.config.env.Secret(passphraseVariable))); err != nil {
+		return nil, fmt.Errorf("%s has a passphrase: load it with ssh-add, or set %s", file, passphraseVariable)
 	}
 	return signer, nil
 }

@@ -154,14 +154,14 @@ esac
 `
 
 func (o *openSSH) hasSecrets() bool {
-	return o.env.Secret(PasswordVariable)+o.env.Secret(PassphraseVariable) != ""
+	return o.env.Secret(PasswordVariable)+o.env.Secret(passphraseVariable) != ""
 }
 
 func (o *openSSH) offerSecrets(h *hop) error {
 	if !o.hasSecrets() {
 		return nil
 	}
-	passphrase, passphraseErr := o.files.add(PassphraseVariable, o.env.Secret(PassphraseVariable))
+	passphrase, passphraseErr := o.files.add(passphraseVariable, o.env.Secret(passphraseVariable))
 	password, passwordErr := o.files.add(PasswordVariable, o.env.Secret(PasswordVariable))
 	script, err := o.files.add("SSH_ASKPASS", fmt.Sprintf(askpassScript, strictHostKeys, passphrase, password))
 	if err := cmp.Or(passphraseErr, passwordErr, err); err != nil {

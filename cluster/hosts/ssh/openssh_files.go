@@ -38,7 +38,7 @@ func (m *memoryFiles) restoreNames(message string) string {
 // eraseSecrets empties the files that hold the password and the passphrase. They stay open, so that their paths lead to nothing else.
 func (m *memoryFiles) eraseSecrets() {
 	for _, file := range m.open {
-		if name := m.names[file.Name()]; name == PasswordVariable || name == PassphraseVariable {
+		if name := m.names[file.Name()]; name == PasswordVariable || name == passphraseVariable {
 			_ = file.Truncate(0) // it ends with the session anyway
 		}
 	}

@@ -49,7 +49,7 @@ func Start(ctx context.Context, destination string, o Options, command Command) 
 // fitsAskpass reports whether ssh can read the secrets. It takes one line of limited length.
 func fitsAskpass(env userenv.Environment) bool {
 	const maxLength = 1022
-	password, passphrase := env.Secret(PasswordVariable), env.Secret(PassphraseVariable)
+	password, passphrase := env.Secret(PasswordVariable), env.Secret(passphraseVariable)
 	return max(len(password), len(passphrase)) <= maxLength && !strings.ContainsAny(password+passphrase, "\r\n")
 }
 

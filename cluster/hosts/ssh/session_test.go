@@ -104,7 +104,7 @@ func TestLogins(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Setenv(PasswordVariable, test.password)
-			t.Setenv(PassphraseVariable, test.passphrase)
+			t.Setenv(passphraseVariable, test.passphrase)
 			text := test.config + "\nHost a\n HostName 198.19.0.1\nHost b\n HostName 198.19.0.2\nHost *\n ConnectTimeout 60\n KexAlgorithms curve25519-sha256\n"
 			installed := Options{
 				Config: write(t, dir+"/config", strings.ReplaceAll(text, "DIR", dir)),

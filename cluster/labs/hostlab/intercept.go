@@ -33,7 +33,7 @@ type layer struct {
 }
 
 // interceptedGroup returns the group that selects the connections of a node, and not those that its agent opens for it.
-func interceptedGroup(node int) uint32 { return firstGroup + 2*MaxHosts + uint32(node) }
+func interceptedGroup(node int) uint32 { return firstGroup + 2*maxHosts + uint32(node) }
 
 // Intercept implements lab.Network. It affects the runs of the node that start later.
 func (n network) Intercept(ctx context.Context, index int, handle func(*net.TCPConn, int, dialFunc)) (func(context.Context) error, error) {

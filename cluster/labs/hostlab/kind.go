@@ -22,8 +22,8 @@ import (
 // Name is the name of the lab.
 const Name = "hosts"
 
-// MaxHosts catches typing errors.
-const MaxHosts = 64
+// maxHosts catches typing errors.
+const maxHosts = 64
 
 // Options are the settings of the lab.
 type Options struct {
@@ -48,8 +48,8 @@ type target struct {
 }
 
 func parseTargets(hosts []string) ([]target, error) {
-	if len(hosts) == 0 || len(hosts) > MaxHosts {
-		return nil, fmt.Errorf("give from 1 to %d hosts", MaxHosts)
+	if len(hosts) == 0 || len(hosts) > maxHosts {
+		return nil, fmt.Errorf("give from 1 to %d hosts", maxHosts)
 	}
 	var targets []target
 	for _, text := range hosts {

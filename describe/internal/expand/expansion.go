@@ -12,7 +12,7 @@ import (
 
 // Limits of a template.
 const (
-	MaxSize  = 4 << 20   // bytes of its output
+	maxSize  = 4 << 20   // bytes of its output
 	maxBuilt = 128 << 20 // bytes that all function calls return
 	maxSteps = 1 << 20   // each text, value and round of a loop
 )
@@ -66,8 +66,8 @@ func (q *jsonQuotes) scan(text []byte) {
 }
 
 func checkExpanded(size int) error {
-	if size > MaxSize {
-		return &cluster.LimitError{What: "the expanded template", Limit: MaxSize}
+	if size > maxSize {
+		return &cluster.LimitError{What: "the expanded template", Limit: maxSize}
 	}
 	return nil
 }
@@ -92,7 +92,7 @@ func printedSize(format string, operands []any) (size int) {
 	width := 0
 	for i, operand := range operands {
 		if n, isInt := operand.(int); isInt {
-			width = max(width, min(max(n, -n), MaxSize))
+			width = max(width, min(max(n, -n), maxSize))
 		}
 		meters[i] = meter{operand, &size}
 	}
@@ -108,7 +108,7 @@ type meter struct {
 
 // Format implements fmt.Formatter.
 func (m meter) Format(state fmt.State, verb rune) {
-	if *m.sum <= MaxSize {
+	if *m.sum <= maxSize {
 		*m.sum += len(fmt.Sprintf(fmt.FormatString(state, verb), m.operand))
 	}
 }

@@ -16,7 +16,7 @@ import (
 
 // The phases of a node.
 const (
-	Load    = "load"
+	load    = "load"
 	Start   = "start"    // on its old data, until it is ready and has sent a message
 	CatchUp = "catch-up" // after its first message
 )
@@ -45,7 +45,7 @@ func FileParams() []fault.Param {
 func PhaseParams() []fault.Param {
 	return []fault.Param{
 		{
-			Name: "during", Default: Load, Range: "load, start or catch-up",
+			Name: "during", Default: load, Range: "load, start or catch-up",
 			Help: "start restarts the node, and catches it before it is ready or sends a message; catch-up catches it after that message",
 		},
 		{Name: "away", Default: "0s", Range: "a duration from 0s to 10m", Help: "how long the node is down before that restart"},
@@ -56,7 +56,7 @@ func PhaseParams() []fault.Param {
 func Read(p *fault.Params) Place {
 	at := Place{
 		Files:  filecall.Files{Pattern: p.Text("file"), IsExact: p.Choice("wildcard", "any", "id") == "id"},
-		During: p.Choice("during", Load, Start, CatchUp),
+		During: p.Choice("during", load, Start, CatchUp),
 		Away:   p.DurationWithin("away", 0, maxAway),
 	}
 	for _, param := range slices.Concat(FileParams(), PhaseParams()) {

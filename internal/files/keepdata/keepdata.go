@@ -19,7 +19,7 @@ import (
 // Limits of one copy. Holes and blocks of zeros take no space, and do not count.
 const (
 	MaxBytes   = 128 << 20
-	MaxEntries = 20_000
+	maxEntries = 20_000
 )
 
 // LeftOutFile names the files that a copy lacks.
@@ -39,7 +39,7 @@ func Copy(folders []string, to string) error {
 	if err := os.MkdirAll(to, 0o700); err != nil {
 		return err
 	}
-	c := &copier{entries: MaxEntries, room: MaxBytes}
+	c := &copier{entries: maxEntries, room: MaxBytes}
 	for _, folder := range folders {
 		if info, err := os.Lstat(folder); err != nil || !info.IsDir() {
 			continue
@@ -75,7 +75,7 @@ type copier struct {
 	block   []byte
 }
 
-var errTooLarge = fmt.Errorf("beyond the limit of %d MiB or %d entries", MaxBytes>>20, MaxEntries)
+var errTooLarge = fmt.Errorf("beyond the limit of %d MiB or %d entries", MaxBytes>>20, maxEntries)
 
 func (c *copier) leaveOut(path string, cause error) {
 	if pathErr, ok := errors.AsType[*fs.PathError](cause); ok {

@@ -15,8 +15,8 @@ import (
 
 // Limits of a folder.
 const (
-	MaxBytes = 512 << 20
-	MaxFiles = 50_000
+	maxBytes = 512 << 20
+	maxFiles = 50_000
 )
 
 type identity struct{ device, inode uint64 }
@@ -56,8 +56,8 @@ func List(dir, without string) (*Snapshot, error) {
 		if info.Mode().IsRegular() {
 			size += info.Size()
 		}
-		if size > MaxBytes || len(s.entries) > MaxFiles {
-			return fmt.Errorf("it is too large, with more than %d MiB or %d files", MaxBytes>>20, MaxFiles)
+		if size > maxBytes || len(s.entries) > maxFiles {
+			return fmt.Errorf("it is too large, with more than %d MiB or %d files", maxBytes>>20, maxFiles)
 		}
 		return nil
 	})

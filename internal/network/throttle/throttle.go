@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// MaxDelay is the longest Retry-After that is honoured.
-const MaxDelay = time.Minute
+// maxDelay is the longest Retry-After that is honoured.
+const maxDelay = time.Minute
 
 type key struct{}
 
@@ -43,5 +43,5 @@ func retryAfter(value string) time.Duration {
 	} else if date, err := http.ParseTime(value); err == nil {
 		delay = time.Until(date)
 	}
-	return min(max(delay, 0), MaxDelay)
+	return min(max(delay, 0), maxDelay)
 }

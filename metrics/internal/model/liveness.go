@@ -79,8 +79,8 @@ func leadersDuring(reports []history.LeaderReport, i Interval) []int {
 	return leaders
 }
 
-// Outages returns the waits for operations that the service owed.
-func Outages(m *Model) []Wait {
+// outages returns the waits for operations that the service owed.
+func outages(m *Model) []Wait {
 	if len(m.Liveness) == 0 {
 		return uncheckedOutages(m)
 	}

@@ -78,7 +78,7 @@ func TestOnlyTheOwedPartOfAWaitCounts(t *testing.T) {
 			Liveness:     []history.LivenessCheck{{Waits: []history.LivenessWait{wait}}},
 		}
 		var got []string
-		for _, w := range Outages(New(h)) {
+		for _, w := range outages(New(h)) {
 			got = append(got, fmt.Sprintf("%d-%d", w.From, w.Until))
 		}
 		if fmt.Sprint(got) != want {

@@ -46,7 +46,7 @@ func RestartWaits(m *Model) (waits []Wait) {
 // Overdue returns the waits beyond the recovery limit, the likeliest cause of the others first.
 func Overdue(m *Model) []Wait {
 	agreements, _ := m.Agreements()
-	waits := slices.Concat(RestartWaits(m), agreements, Outages(m))
+	waits := slices.Concat(RestartWaits(m), agreements, outages(m))
 	waits = slices.DeleteFunc(waits, func(w Wait) bool { return !w.exceeds(m.Expectations.MaxRecovery) })
 	slices.SortStableFunc(waits, func(a, b Wait) int { return cmp.Or(precedence(a)-precedence(b), cmp.Compare(a.From, b.From)) })
 	return append(waits, m.Unreadable()...)

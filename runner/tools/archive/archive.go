@@ -24,7 +24,7 @@ import (
 
 // The files of an archive, within its one folder.
 const (
-	ReportFile     = "report.md"
+	reportFile     = "report.md"
 	ReproducerFile = "reproducer.yaml"
 )
 
@@ -92,7 +92,7 @@ func New(f *campaign.Failure, withData bool) (*Archive, error) {
 }
 
 // AddReport adds the report, which lists the other entries.
-func (a *Archive) AddReport(markdown string) { a.addOwnFile(ReportFile, markdown) }
+func (a *Archive) AddReport(markdown string) { a.addOwnFile(reportFile, markdown) }
 
 // ownWords matches the names of credentials that the report and the reproducer use in another sense.
 var ownWords = regexp.MustCompile(`(?m)^[|*\- ]*[Ss]ignature\b|\bpass\b|^ *(packed|left out)  .*|The commands lack the secrets`)

@@ -31,8 +31,8 @@ import (
 	"chaosctl/runner/profiler"
 )
 
-// Program is the name of the child process that runs a task.
-const Program = "fault-free"
+// program is the name of the child process that runs a task.
+const program = "fault-free"
 
 // workDir is on a file system of the sandbox, so that it ends with the sandbox.
 const workDir = "/run/chaosctl-fault-free"
@@ -77,7 +77,7 @@ const (
 func Run[Result any](ctx context.Context, executable string, t Task, stop <-chan struct{}, handle func(Result)) error {
 	t.WantsProgress = t.Progress != nil
 	options := child.Options{
-		Executable: executable, Program: Program, Sandboxed: t.isSandboxed(), Stop: stop, Secrets: t.Secrets,
+		Executable: executable, Program: program, Sandboxed: t.isSandboxed(), Stop: stop, Secrets: t.Secrets,
 		Images: image.Dirs(t.Images), DataDir: t.DataDir, Marked: t.SharesHost,
 	}
 	if t.campaign().HasSecrets() { // even if this process is killed
@@ -118,7 +118,7 @@ func (t Task) isSandboxed() bool { return !t.Attached && !t.SharesHost && len(t.
 
 // Serve returns the child process that runs a task. The function returns the registry of a campaign.
 func Serve(extend func(runner.Campaign) (runner.Registry, error)) cluster.Program {
-	return child.Task(Program, func(ctx context.Context, t Task, parent *child.Parent) error {
+	return child.Task(program, func(ctx context.Context, t Task, parent *child.Parent) error {
 		t.Secrets = parent.Secrets
 		t.redactor = parent.Redactor
 		settings := t.campaign()

@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// FirstRunTimeout bounds the first run on a database, whose duration nothing predicts.
-	FirstRunTimeout = 10 * time.Minute
+	// firstRunTimeout bounds the first run on a database, whose duration nothing predicts.
+	firstRunTimeout = 10 * time.Minute
 	// hangFactor times the duration of the first run must pass before a later one counts as hanging.
 	hangFactor = 10
 	firstGap   = 6
@@ -21,7 +21,7 @@ const (
 
 // prepare learns what undisturbed runs do to the database.
 func (d *databaseSweep) prepare(ctx context.Context) ([]candidate, error) {
-	d.limits = limits{total: cmp.Or(d.task.Timeout, FirstRunTimeout), afterExit: cmp.Or(d.task.Timeout, minPatience)}
+	d.limits = limits{total: cmp.Or(d.task.Timeout, firstRunTimeout), afterExit: cmp.Or(d.task.Timeout, minPatience)}
 	if err := d.rewind(ctx); err != nil {
 		return nil, err
 	}

@@ -163,7 +163,7 @@ func listRequestPoints(transactions []transaction, suspects []Address) (points [
 func (t transaction) points() (points []candidate) {
 	add := func(name string, r request) {
 		for _, f := range crashplan.FaultsAt(crashplan.Client, crashplan.Call{Name: name}) {
-			if f.Kind != ServerError || r.canFail {
+			if f.Kind != serverError || r.canFail {
 				points = append(points, candidate{fault: f.Kind, isAfter: f.IsAfter, address: &r.address})
 			}
 		}

@@ -21,9 +21,9 @@ func TestDistinctCommitsGetTheirKillFirst(t *testing.T) {
 	points := listRequestPoints(commitsNamed(slices.Concat([]string{"CREATE INDEX", "CREATE INDEX"}, loop, []string{"DELETE FROM jobs"})...), nil)
 	var first, repeated []int
 	for _, p := range points {
-		if p.fault == Kill && p.isAfter && p.turn == 0 {
+		if p.fault == kill && p.isAfter && p.turn == 0 {
 			first = append(first, p.commit)
-		} else if p.fault == Kill && p.isAfter {
+		} else if p.fault == kill && p.isAfter {
 			repeated = append(repeated, p.commit)
 		}
 	}
@@ -31,7 +31,7 @@ func TestDistinctCommitsGetTheirKillFirst(t *testing.T) {
 	if got, want := fmt.Sprint(first, repeated), "[1 2 3 4 8 9] [6 5 7]"; got != want {
 		t.Errorf("the commits of the first turn and the others are %s, want %s", got, want)
 	}
-	if i := slices.IndexFunc(points, func(p candidate) bool { return p.fault != Kill }); i != 5 {
+	if i := slices.IndexFunc(points, func(p candidate) bool { return p.fault != kill }); i != 5 {
 		t.Errorf("another fault comes after %d kills, and there are 5 kinds of commits", i)
 	}
 }
@@ -51,7 +51,7 @@ func TestTransactionsOfTwoConnectionsStayApart(t *testing.T) {
 	all := transactionsOf([]request{write("UPDATE a", 1), write("UPDATE b", 1), write("UPDATE c", 2), write("COMMIT", 1), write("COMMIT", 2)})
 	var failing []string
 	for _, p := range listRequestPoints(all, nil) {
-		if p.fault == ServerError {
+		if p.fault == serverError {
 			failing = append(failing, fmt.Sprint(p.commit, " ", p.address.Call))
 		}
 	}

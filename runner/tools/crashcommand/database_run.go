@@ -55,7 +55,7 @@ func (d *databaseSweep) runCommand(ctx context.Context, p Point, log *requestLog
 		rule = passage.proxy.Apply(ruleOf(p, log, x))
 		running, ended := context.WithCancel(ctx)
 		defer ended()
-		if p.Fault != Kill {
+		if p.Fault != kill {
 			wait.AfterFunc(running, rule.FirstHit(), x.announceHit)
 		}
 	}
@@ -83,13 +83,13 @@ func ruleOf(p Point, log *requestLog, x *execution) proxy.Rule {
 		Selects: func(q *protocol.Request) bool { return q == log.found.Load() },
 	}
 	switch {
-	case p.Fault == ServerError:
+	case p.Fault == serverError:
 		rule.Outcome = proxy.ServerError
 		rule.Error = protocol.AnyError
 	case p.IsAfter:
 		rule.Outcome = proxy.ResponseLost
 	}
-	if p.Fault == Kill {
+	if p.Fault == kill {
 		rule.BeforeDisconnect = x.kill
 	}
 	return rule

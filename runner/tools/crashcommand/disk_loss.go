@@ -15,7 +15,7 @@ import (
 // runOnDisk runs the command, and then takes from its files what the fault loses. A power cut takes what was not synced. A failed sync
 // takes only its own pages, as Linux does once they have left its cache. The point gets the names of those files.
 func (x *execution) runOnDisk(ctx context.Context, l limits, s Settings, p *Point) error {
-	if p.Fault == PowerCut || p.Fault == DiskError {
+	if p.Fault == powerCut || p.Fault == diskError {
 		x.models = x.space.newModels()
 	}
 	for _, model := range x.models {
@@ -26,7 +26,7 @@ func (x *execution) runOnDisk(ctx context.Context, l limits, s Settings, p *Poin
 	}
 	for _, root := range slices.Sorted(maps.Keys(x.models)) {
 		model := x.models[root]
-		if p.Fault == DiskError {
+		if p.Fault == diskError {
 			model.Follow(filecall.Effect{Kind: filecall.SyncsAll}, true)
 		}
 		loss, err := model.Cut(durable.Cut{State: p.planned.state, TearsAppends: s.TearsAppends, Seed: uint64(s.Seed) + uint64(p.Number)})

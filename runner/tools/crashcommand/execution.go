@@ -139,14 +139,14 @@ func (x *execution) inject(a *filecall.Access, c Call) seccomp.Decision {
 	x.err = cmp.Or(x.err, err)
 	c.used = x.disk.used
 	isAimedAt := x.point.Fault != DiskFull && c.address == x.point.Address
-	if isAimedAt && x.point.Fault == DiskError && c.canFail {
-		decision.Errno = crashplan.Errno(DiskError)
+	if isAimedAt && x.point.Fault == diskError && c.canFail {
+		decision.Errno = crashplan.Errno(diskError)
 	}
 	c.Error = unix.ErrnoName(decision.Errno)
 	if decision.Result > 0 {
 		c.Error = fmt.Sprintf("only %d bytes fit", decision.Result)
 	}
-	c.IsHit = !x.isHit && (c.Error != "" || isAimedAt && x.point.Fault != DiskError)
+	c.IsHit = !x.isHit && (c.Error != "" || isAimedAt && x.point.Fault != diskError)
 	x.files.add(a, c, x.isHit)
 	x.calls = append(x.calls, c)
 	x.lastCall = time.Now()
@@ -155,9 +155,9 @@ func (x *execution) inject(a *filecall.Access, c Call) seccomp.Decision {
 		return decision
 	}
 	switch x.point.Fault {
-	case CtrlC:
+	case ctrlC:
 		decision.Hold = x.resumed
-	case Kill, PowerCut:
+	case kill, powerCut:
 		x.isFrozen.Store(true)
 		if c.Name == filecall.Write { // it will never run
 			x.files.of(c.File).writes--
@@ -233,7 +233,7 @@ func (x *execution) await(ctx context.Context, job *confine.Job, l limits) {
 			if exited != nil {
 				deadline = time.After(l.afterFault)
 			}
-			if x.point.Fault == CtrlC {
+			if x.point.Fault == ctrlC {
 				x.interrupt(ctx, job.Group, thread)
 			}
 		}

@@ -30,7 +30,7 @@ func (s *fileSweep) try(ctx context.Context, p *Point, l limits) (isReached bool
 		return false, err
 	}
 	disturbed := l
-	if p.Fault == DiskFull || p.Fault == DiskError {
+	if p.Fault == DiskFull || p.Fault == diskError {
 		disturbed = s.allowRetries(l, p.Fault)
 	}
 	x := newExecution(s.space, *p)

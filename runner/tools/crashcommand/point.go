@@ -77,7 +77,7 @@ func newPoint(c candidate) *Point {
 	if c.commit > 0 {
 		p.Request = c.address.Call
 	}
-	if c.fault == PowerCut {
+	if c.fault == powerCut {
 		p.Keeps = map[durable.State]string{
 			durable.OnlySynced: "only what was synced", durable.WithMetadata: "names but no unsynced data",
 			durable.WithLastWrite: "the last write but no earlier one", durable.Torn: "some sectors",
@@ -90,8 +90,8 @@ func newPoint(c candidate) *Point {
 // FaultTitle returns the name of a fault for people.
 func FaultTitle(fault string) string {
 	titles := map[string]string{
-		CtrlC: "Ctrl-C", DiskFull: "full disk", DiskError: "failed sync", PowerCut: "power cut",
-		LostConnection: "disconnect", ServerError: "server error",
+		ctrlC: "Ctrl-C", DiskFull: "full disk", diskError: "failed sync", powerCut: "power cut",
+		lostConnection: "disconnect", serverError: "server error",
 	}
 	return cmp.Or(titles[fault], fault)
 }
@@ -99,7 +99,7 @@ func FaultTitle(fault string) string {
 // Moment says when the fault came.
 func (p Point) Moment() string {
 	switch {
-	case p.Fault == ServerError:
+	case p.Fault == serverError:
 		return fmt.Sprintf("at %q, for commit %d", p.Request, p.Commit)
 	case p.IsAfter:
 		return fmt.Sprintf("after commit %d, %q", p.Commit, p.Request)
@@ -109,7 +109,7 @@ func (p Point) Moment() string {
 	text := fmt.Sprint("before the ", p.Call)
 	if p.IsEnd {
 		text = "after the command has ended"
-	} else if p.Fault != Kill && p.Fault != PowerCut {
+	} else if p.Fault != kill && p.Fault != powerCut {
 		text = fmt.Sprint("at the ", p.Call)
 	}
 	if p.Keeps != "" {

@@ -54,12 +54,12 @@ func listPoints(calls []Call) (all []candidate) {
 				if c.used > used && (!f.IsShort || point.room > used) {
 					add(point)
 				}
-			case f.Kind == DiskError:
+			case f.Kind == diskError:
 				if c.canFail {
 					add(point)
 				}
 			case !c.isJudged:
-			case f.Kind == PowerCut:
+			case f.Kind == powerCut:
 				for _, state := range cache.newStates() {
 					point.state = state
 					add(point)
@@ -73,7 +73,7 @@ func listPoints(calls []Call) (all []candidate) {
 	}
 	cache.hasSynced = true // each state counts again, now that the command has reported success
 	for _, state := range cache.newStates() {
-		add(candidate{call: len(calls), fault: PowerCut, state: state})
+		add(candidate{call: len(calls), fault: powerCut, state: state})
 	}
 	return all
 }

@@ -10,7 +10,7 @@ import (
 func TestDistinctCallsComeFirst(t *testing.T) {
 	calls := append(slices.Repeat([]Call{{Name: "write", File: "log", isJudged: true}}, 10), Call{Name: "unlink", File: "log", isJudged: true})
 	calls[8].address.Nth = 9
-	points := slices.DeleteFunc(listPoints(calls), func(c candidate) bool { return c.fault != Kill })
+	points := slices.DeleteFunc(listPoints(calls), func(c candidate) bool { return c.fault != kill })
 	points = distinctFirst(points, calls, []Address{{Nth: 9}})
 	var order []int
 	for _, p := range points {
@@ -25,7 +25,7 @@ func TestOnlyRepetitionsMayBeSkipped(t *testing.T) {
 	for areRepetitions, want := range map[bool]metrics.Verdict{true: metrics.Pass, false: metrics.Inconclusive} {
 		var r Report
 		r.Points = []Point{{Verdict: metrics.Pass}}
-		r.skip(1, SampleTime, areRepetitions)
+		r.skip(1, sampleTime, areRepetitions)
 		r.conclude()
 		if r.Verdict != want {
 			t.Errorf("got %v, want %v: %s", r.Verdict, want, r.Summary)

@@ -97,9 +97,9 @@ func (r *Report) markKnown(p *Point) {
 func (p Point) window() history.FaultWindow {
 	w := history.FaultWindow{
 		ID: p.Fault, Fault: p.Fault, Effective: true, Facts: map[string]int64{},
-		Killed: p.Fault == Kill || p.Fault == PowerCut, DiskFailed: p.Fault == DiskFull || p.Fault == DiskError,
+		Killed: p.Fault == kill || p.Fault == powerCut, DiskFailed: p.Fault == DiskFull || p.Fault == diskError,
 	}
-	if p.Fault == PowerCut {
+	if p.Fault == powerCut {
 		w.Facts[history.DisksCut] = 1
 	}
 	return w

@@ -251,9 +251,9 @@ func (r *Report) WhyUntried(fault string) string {
 	case !slices.Contains(r.Faults, fault):
 	case fault == DiskFull && r.NeededBytes == 0:
 		return "no point: the command needs no new block"
-	case fault == ServerError && r.Checked+r.Unreached == r.Total && r.Total > 1:
+	case fault == serverError && r.Checked+r.Unreached == r.Total && r.Total > 1:
 		return "no point: no request of the command can get one"
-	case fault == DiskError && r.Checked+r.Unreached == r.Total && r.Total > 1:
+	case fault == diskError && r.Checked+r.Unreached == r.Total && r.Total > 1:
 		return "no point: the command syncs no file"
 	}
 	return "not tried"

@@ -109,9 +109,9 @@ func (s *sweep) mayGoOn(began time.Time, queue []candidate) bool {
 	verdict := r.worstVerdict()
 	isRepetition := queue[0].turn > 0
 	isSampled := isRepetition && r.Total > fewPoints
-	limit := cmp.Or(s.task.For, MaxTime)
+	limit := cmp.Or(s.task.For, maxTime)
 	if verdict != metrics.Pass || isSampled {
-		limit = cmp.Or(s.task.For, SampleTime)
+		limit = cmp.Or(s.task.For, sampleTime)
 	}
 	switch {
 	case s.task.FailFast && verdict == metrics.Fail:

@@ -37,14 +37,14 @@ import (
 
 // The faults.
 const (
-	CtrlC     = crashplan.CtrlC
-	Kill      = crashplan.Kill
+	ctrlC     = crashplan.CtrlC
+	kill      = crashplan.Kill
 	DiskFull  = crashplan.DiskFull
-	DiskError = crashplan.DiskError
-	PowerCut  = crashplan.PowerCut
+	diskError = crashplan.DiskError
+	powerCut  = crashplan.PowerCut
 
-	LostConnection = crashplan.LostConnection
-	ServerError    = crashplan.ServerError
+	lostConnection = crashplan.LostConnection
+	serverError    = crashplan.ServerError
 )
 
 // SucceededVariable is 1 for a check if the command had reported success, and otherwise 0.
@@ -53,9 +53,9 @@ const SucceededVariable = "CHAOS_SUCCEEDED"
 // Limits of a task that sets none.
 const (
 	DefaultTimeout = 30 * time.Second
-	// SampleTime ends a sweep that has its verdict: a point has not passed, or only repetitions of calls are left.
-	SampleTime = 20 * time.Second
-	MaxTime    = 5 * time.Minute
+	// sampleTime ends a sweep that has its verdict: a point has not passed, or only repetitions of calls are left.
+	sampleTime = 20 * time.Second
+	maxTime    = 5 * time.Minute
 )
 
 // Settings say what to test. A report stores them for a replay.
@@ -85,9 +85,9 @@ type Settings struct {
 // AllFaults returns those that suit the kind of sweep, in the order of a result. For files, the mildest comes first.
 func (s Settings) AllFaults() []string {
 	if s.System != "" {
-		return []string{Kill, LostConnection, ServerError}
+		return []string{kill, lostConnection, serverError}
 	}
-	return []string{CtrlC, Kill, DiskFull, DiskError, PowerCut}
+	return []string{ctrlC, kill, DiskFull, diskError, powerCut}
 }
 
 // CommandLine returns the command for a shell.

@@ -102,9 +102,9 @@ func (j *judgement) addDoubt(text string) { j.doubt = cmp.Or(j.doubt, text) }
 
 func (p *Point) claim() claim {
 	switch {
-	case p.HasSucceeded && (p.Fault == DiskFull || p.Fault == DiskError):
+	case p.HasSucceeded && (p.Fault == DiskFull || p.Fault == diskError):
 		return allDone
-	case p.HasSucceeded && p.Fault == CtrlC:
+	case p.HasSucceeded && p.Fault == ctrlC:
 		return wholeOutput
 	}
 	return nothing

@@ -30,10 +30,10 @@ type FaultSupport struct {
 	Remedy    string `json:"remedy"` // what helps; may be empty
 }
 
-// ProbeProgram is the name of the child process that injects one fault.
-const ProbeProgram = "probe"
+// probeProgram is the name of the child process that injects one fault.
+const probeProgram = "probe"
 
-// Task is the input of ProbeProgram.
+// Task is the input of probeProgram.
 type Task struct {
 	Fault    string          `json:"fault"`
 	Campaign runner.Campaign `json:"campaign"` // names the lab, and what extends the registry
@@ -123,7 +123,7 @@ func (e examination) try(ctx context.Context, kind fault.Kind) (detail string, e
 		return "its programs are installed; it needs the service, so chaosctl check-system or a campaign tries it", nil
 	}
 	o := child.Options{
-		Executable: e.executable, Program: ProbeProgram, Janitors: strings.Fields(needs.Janitor),
+		Executable: e.executable, Program: probeProgram, Janitors: strings.Fields(needs.Janitor),
 		Sandboxed: e.place.Sandboxed, Marked: e.place.SharesHost,
 	}
 	return probe(ctx, o, Task{kind.Spec.Name, e.campaign})
@@ -176,13 +176,13 @@ const probeNodes = 3
 
 // Programs returns the child processes of the doctor. The function returns the registry of a campaign.
 func Programs(extend func(runner.Campaign) (runner.Registry, error)) []cluster.Program {
-	idle := cluster.Program{Name: IdleProgram, Main: func(ctx context.Context, args []string, _ io.Reader, _ io.Writer) error {
+	idle := cluster.Program{Name: idleProgram, Main: func(ctx context.Context, args []string, _ io.Reader, _ io.Writer) error {
 		if len(args) == 0 {
 			return errors.New("give the node's own address and those of its peers")
 		}
 		return ServeIdle(ctx, args[0], args[1:])
 	}}
-	return []cluster.Program{idle, child.Task(ProbeProgram, func(ctx context.Context, t Task, parent *child.Parent) error {
+	return []cluster.Program{idle, child.Task(probeProgram, func(ctx context.Context, t Task, parent *child.Parent) error {
 		r, err := extend(t.Campaign)
 		if err != nil {
 			return err

@@ -21,8 +21,8 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// IdleProgram is the name of the child process that calls ServeIdle.
-const IdleProgram = "idle-node"
+// idleProgram is the name of the child process that calls ServeIdle.
+const idleProgram = "idle-node"
 
 const idlePort = 19077
 
@@ -79,7 +79,7 @@ func (s IdleSystem) Command(n cluster.NodeConfig) *exec.Cmd {
 			args = append(args, s.peerPrefix+idleAddress(n, i, address))
 		}
 	}
-	return cluster.Self(IdleProgram, args...)
+	return cluster.Self(idleProgram, args...)
 }
 
 // idleAddress adds the port of a node, unless the lab has chosen one. On other hosts, nodes may share an address.

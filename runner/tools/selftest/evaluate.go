@@ -116,8 +116,8 @@ type Issue struct {
 	Reason   string          `json:"reason"`   // in that cycle
 }
 
-// Confidence is the confidence of Control.FalsePositiveRateUpper.
-const Confidence = 0.95
+// confidence is the confidence of Control.FalsePositiveRateUpper.
+const confidence = 0.95
 
 // EvaluateControl counts the cycles that the healthy server passed.
 func EvaluateControl(verdict metrics.Verdict, records []metrics.Record) Control {
@@ -136,7 +136,7 @@ func EvaluateControl(verdict metrics.Verdict, records []metrics.Record) Control 
 			}
 		}
 	}
-	c.FalsePositiveRateUpper = stats.UpperBound(c.FalsePositives, c.Cycles, Confidence)
+	c.FalsePositiveRateUpper = stats.UpperBound(c.FalsePositives, c.Cycles, confidence)
 	return c
 }
 

@@ -114,7 +114,7 @@ func (d *drive) flush() syscall.Errno {
 	defer d.mu.Unlock()
 	var touched []int64
 	if d.rule != nil && !d.layout.isCommit(d.cached) { // one sync flushes before and after the commit block
-		touched = []int64{NoBlock}
+		touched = []int64{noBlock}
 	}
 	errno := d.admit(Sync, touched)
 	if d.armed != nil && d.canTear() {

@@ -25,8 +25,8 @@ type Rule struct {
 	Delay     time.Duration
 }
 
-// NoBlock stands for a flush in Hits.
-const NoBlock = -1
+// noBlock stands for a flush in Hits.
+const noBlock = -1
 
 // maxHitBlocks bounds Hits.Blocks.
 const maxHitBlocks = 4096
