@@ -171,8 +171,8 @@ func (s Setup) existingDisks(wanted func(node int) bool) ([]*Disk, error) {
 // diskMaker prefers the drive, which also sees io_uring and AIO.
 func (s Setup) diskMaker(ctx context.Context) (func(node int) (nodedisk.Disk, error), error) {
 	hooks, _ := Once(s, callhook.Key{}, callhook.Builder(s.Cleanup)) // it cannot fail
-	hasDrives := CheckSimulatedDisks() == nil
-	if hooks.PrefersModel || !hasDrives {
+	usesDrive := !hooks.PrefersModel && CheckSimulatedDisks() == nil
+	if !usesDrive {
 		return func(node int) (nodedisk.Disk, error) {
 			n := s.Nodes[node]
 			return nodedisk.OnModel(hooks.Node(node, n.Dir, n.WrapCommand), n.Dir), nil
