@@ -44,7 +44,7 @@ func TestResponsesAreDecodedOrUnreadable(t *testing.T) {
 		"untrue on UTF-16": {encoding: "gzip", body: "\xff\xfe[\x001\x00]\x00", isUnreadable: true},
 		"untrue gzip":      {encoding: "gzip, gzip, gzip, gzip, gzip", body: "[1]", isUnreadable: true},
 		"stray layer":      {encoding: "gzip, aws-chunked", body: zipped, isOK: true},
-		"line end":         {encoding: "gzip", body: zipped + "\n"},
+		"line end":         {encoding: "gzip", body: zipped + "\n", isOK: true},
 		"two members":      {encoding: "gzip", body: compress(gzip.NewWriter, "[1") + compress(gzip.NewWriter, "]"), isOK: true},
 		"too large":        {encoding: "gzip", body: compress(gzip.NewWriter, strings.Repeat(" ", bounded.MaxAnswer+1)), isUnreadable: true},
 		"too deep":         {body: strings.Repeat("[", 10_001) + strings.Repeat("]", 10_001), isUnreadable: true},

@@ -2,6 +2,7 @@ package stream
 
 import (
 	"bufio"
+	"cmp"
 	"compress/gzip"
 	"compress/zlib"
 	"errors"
@@ -51,7 +52,8 @@ func Decode(body io.Reader, contentEncoding string) (io.Reader, error) {
 }
 
 // gzipMembers passes on each member of a body as soon as it ends. By itself, gzip.Reader first waits for the next header. In a stream
-// with one member for each event, the last event would then count as lost.
+// with one member for each event, the last event would then count as lost. Like gunzip, it ignores other bytes after a
+// member, such as a line end.
 type gzipMembers struct {
 	body   *bufio.Reader
 	member *gzip.Reader
@@ -71,6 +73,10 @@ func (g gzipMembers) Read(p []byte) (int, error) {
 		return n, err
 	case n > 0:
 		return n, nil
+	}
+	const firstHeaderByte = 0x1f
+	if next, err := g.body.Peek(1); err != nil || next[0] != firstHeaderByte {
+		return 0, cmp.Or(err, io.EOF)
 	}
 	return 0, g.member.Reset(g.body)
 }
