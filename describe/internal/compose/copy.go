@@ -22,6 +22,8 @@ import (
 // maxMerges limits the documents and the extended services of a project. It also ends the cycles of include and extends.
 const maxMerges = 200
 
+var errTooManyMerges = fmt.Errorf("include and extends form a cycle, or they and YAML documents are used more than %d times", maxMerges)
+
 // fileCopy is a file that was decoded and checked. compose-go gets only these, because it reads each path that include or extends
 // names whole and as it is. A copy stays in memory, since it may hold secrets.
 type fileCopy struct {
@@ -49,7 +51,7 @@ func (l *loader) closeCopies() {
 func (l *loader) countMerges(f *file, merges int) error {
 	l.merges += merges
 	if l.merges > maxMerges {
-		return fmt.Errorf("%s: include and extends form a cycle, or they and YAML documents are used more than %d times", f.name, maxMerges)
+		return fmt.Errorf("%s: %w", f.name, errTooManyMerges)
 	}
 	return nil
 }
@@ -58,7 +60,11 @@ func (l *loader) countMerges(f *file, merges int) error {
 func (l *loader) copyProject(files []*file, dir string, env types.Mapping) (copies []string, _ error) {
 	for _, f := range files {
 		for _, v := range f.find("include") {
-			if err := l.redirectIncludes(v.node, dir, env); err != nil {
+			err := l.redirectIncludes(v.node, dir, env)
+			if errors.Is(err, errTooManyMerges) { // each turn of a cycle would add its place
+				return nil, err
+			}
+			if err != nil {
 				return nil, errorAt(f.place(v)+": include", err)
 			}
 		}

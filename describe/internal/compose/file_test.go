@@ -185,6 +185,8 @@ func TestMistakesInFiles(t *testing.T) {
 			"port.yaml", "services: {p: {image: x, ports: [abc]}}", "large.yaml", strings.Repeat("#", 1<<20+1))
 		if _, err := compose.Load(compose.Options{Folder: dir, Files: []string{"compose.yaml"}}); err == nil || !strings.Contains(err.Error(), c[1]) {
 			t.Errorf("%.80s: got %v, want %s", c[0], err, c[1])
+		} else if n := strings.Count(err.Error(), "include:"); n > 1 {
+			t.Errorf("%.80s: the error names include %d times", c[0], n)
 		}
 	}
 }
