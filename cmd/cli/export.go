@@ -1,12 +1,14 @@
 package cli
 
 import (
+	"errors"
 	"io"
 	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
 
+	"chaosctl/metrics"
 	"chaosctl/reports"
 	"chaosctl/reports/evaluation"
 )
@@ -80,6 +82,9 @@ func (env Env) export(c *cli.Context) error {
 	}
 	if c.IsSet(flagCycle) || c.IsSet(flagFault) {
 		return usageError("--%s and --%s need --%s %s or %s", flagCycle, flagFault, flagFormat, formatJepsen, formatArchive)
+	}
+	if _, err := reports.ReadRunFacts(c.Args().First()); errors.Is(err, metrics.ErrSchema) { // an empty export would hide that
+		return unreadableRun(c.Args().First(), err)
 	}
 	run, err := env.evaluateRun(c.Args().First(), evaluation.Options{})
 	if err != nil {
