@@ -63,7 +63,8 @@ func record(v metrics.Verdict, findings ...metrics.Finding) metrics.Record {
 }
 
 func finding(checker string, v metrics.Verdict, gating bool) metrics.Finding {
-	return metrics.Finding{Checker: checker, Verdict: v, Gating: gating, Reason: "because"}
+	signatures := map[string]metrics.Signature{"acked_lost": "data loss", "corrupted": "corrupted data"}
+	return metrics.Finding{Checker: checker, Verdict: v, Gating: gating, Reason: "because", Signature: signatures[checker]}
 }
 
 func TestEvaluateCampaign(t *testing.T) {

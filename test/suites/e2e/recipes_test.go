@@ -39,12 +39,12 @@ func copyOfRecipe(t *testing.T, u user, name string) workspace {
 func TestRecipesOfOtherProtocols(t *testing.T) {
 	t.Parallel()
 	u := users()[len(users())-1] // they must work without root
-	for _, test := range []struct{ name, fault, broken string }{
-		{"sql", "kill", "synchronous_commit=off"},
-		{"grpc", "power_cut", "synchronous=OFF"},
-		{"uuid-keys", "power_cut", "synchronous=OFF"},
+	for _, test := range []struct{ name, flags, broken string }{
+		{"sql", "--fault kill --writes 500", "synchronous_commit=off"}, // with fewer, the only node may die before the first read
+		{"grpc", "--fault power_cut", "synchronous=OFF"},
+		{"uuid-keys", "--fault power_cut", "synchronous=OFF"},
 	} {
-		run := []string{"run", "--system", test.name + ".yaml", "--fault", test.fault, "--cycles", "2"} // one fault may come just after a flush
+		run := strings.Fields("run --cycles 2 --system " + test.name + ".yaml " + test.flags) // one fault may come just after a flush
 		t.Run(test.name+" correct", func(t *testing.T) {
 			t.Parallel()
 			copyOfRecipe(t, u, test.name).run(t, u, run...).wantStatus(t, 0)
