@@ -11,6 +11,7 @@ const allOrNothingKey = "all_or_nothing"
 // allOrNothing guarantees that a fault leaves no operation half done in the database. In a file, it is true, false or a section.
 type allOrNothing struct {
 	Except nameList `yaml:"except"` // tables
+	Strict *bool    `yaml:"strict"` // false lets only damage fail, as without the key
 
 	isOn bool
 }
@@ -34,11 +35,12 @@ func checkAllOrNothing(d *Definition, m *mistakes) {
 	}
 }
 
-// AllOrNothing says whether the changes of operations are compared, whether a difference fails, and which tables may differ.
+// AllOrNothing says whether the changes of operations are compared, whether each difference fails, and which tables may differ.
 func (a applicationAdapter) AllOrNothing() (isCompared, isGuaranteed bool, except []string) {
 	stated := a.requests.allOrNothing
 	if stated == nil {
 		return true, false, nil
 	}
-	return stated.isOn, stated.isOn, stated.Except
+	isStrict := stated.Strict == nil || *stated.Strict
+	return stated.isOn, stated.isOn && isStrict, stated.Except
 }

@@ -49,7 +49,7 @@ type Definition struct {
 	Invariants map[string]*invariant    `yaml:"invariants"`
 	Drivers    map[string]*testDriver   `yaml:"drivers"`
 
-	AllOrNothing *allOrNothing `yaml:"all_or_nothing"` // without it, differences in the database are only listed
+	AllOrNothing *allOrNothing `yaml:"all_or_nothing"` // without it, only damage in the database fails
 
 	Login   []Operation       `yaml:"login"`   // steps of each client before its first request
 	Headers map[string]string `yaml:"headers"` // of all requests to roles that serve

@@ -10,14 +10,20 @@ import (
 	"chaosctl/metrics/history"
 )
 
+// AllOrNothingCheck is the checker that judges a DatabaseComparison.
+const AllOrNothingCheck = "all_or_nothing"
+
 // DatabaseComparison says how the changes of operations under faults have differed from their undisturbed ones.
 type DatabaseComparison struct {
-	IsGuaranteed bool                 `json:"guaranteed,omitempty"` // a difference fails its cycle
+	IsGuaranteed bool                 `json:"guaranteed,omitempty"` // each difference fails its cycle
 	Compared     int                  `json:"compared"`             // faults
-	Differences  []DatabaseDifference `json:"differences"`          // the likely harmful ones first
+	Differences  []DatabaseDifference `json:"differences"`          // damage first
 	LeftOut      []history.LeftOut    `json:"left_out,omitempty"`
 	Unlearned    []string             `json:"unlearned,omitempty"` // as in history.Database
 	Problem      string               `json:"problem,omitempty"`   // why it could not be compared
+	Except       []string             `json:"except,omitempty"`    // as in history.Database
+	// Uncompared has the tables that could not be compared, although a fault has hit a write to them.
+	Uncompared []string `json:"uncompared,omitempty"`
 }
 
 // DatabaseDifference is one way in which an operation has left other changes than an undisturbed one.
@@ -30,6 +36,7 @@ type DatabaseDifference struct {
 	Written []history.Place `json:"written,omitempty"`
 	Retry   string          `json:"retry,omitempty"`   // as in history.Effect
 	Surplus []history.Place `json:"surplus,omitempty"` // likewise
+	Damage  []history.Place `json:"damage,omitempty"`  // likewise
 	// Hits has one fault for each request that has caused it.
 	Hits  []Interruption `json:"hits"`
 	Times int            `json:"times"`
@@ -38,7 +45,7 @@ type DatabaseDifference struct {
 
 // NewDatabaseDifference describes an effect of a history that has a kind.
 func NewDatabaseDifference(h *history.History, e history.Effect) DatabaseDifference {
-	d := DatabaseDifference{Kind: e.Kind(), Operation: e.Operation, Tables: e.Places(history.PartMissing, history.PartBegun), Retry: e.Retry, Times: 1}
+	d := DatabaseDifference{Kind: e.Kind(), Operation: e.Operation, Tables: e.Lacking(), Retry: e.Retry, Damage: e.Damage, Times: 1}
 	switch d.Kind {
 	case history.DoneTwice:
 		d.Tables = e.Places(history.PartTwice)
@@ -96,46 +103,15 @@ func listPlaces(places []history.Place) string {
 	return strings.Join(names, ", ")
 }
 
-// isIncidental reports whether the name of a table suggests that an application can do without its rows, as for "django_session".
-func isIncidental(table string) bool {
-	words := strings.Fields("session token cache log audit activity activities action history stat statistic metric")
-	for _, word := range strings.FieldsFunc(strings.ToLower(table), func(r rune) bool { return r == '.' || r == '_' }) {
-		if slices.Contains(words, word) || slices.Contains(words, strings.TrimSuffix(word, "s")) || strings.HasSuffix(word, "meta") {
-			return true
-		}
-	}
-	return false
-}
-
-// harmlessness orders differences. A user who cannot try again is the worst case, and a missing entry of a log the mildest.
-func (d DatabaseDifference) harmlessness() int {
-	const kinds = 4
-	rank := 0
-	switch {
-	case d.Kind == history.DoneTwice:
-		rank = 1
-	case d.Kind == history.Incomplete:
-		rank = 2
-	case d.Retry == history.RetryOK:
-		rank = 3
-	}
-	areIncidental := func(places []history.Place) bool {
-		return len(places) > 0 && !slices.ContainsFunc(places, func(p history.Place) bool { return !isIncidental(p.Table) })
-	}
-	if areIncidental(d.Tables) || areIncidental(d.Written) {
-		rank += kinds
-	}
-	return rank
-}
-
+// compareDifferences puts damage first, and then the larger differences.
 func compareDifferences(a, b DatabaseDifference) int {
-	return cmp.Or(a.harmlessness()-b.harmlessness(), len(b.Tables)-len(a.Tables), cmp.Compare(a.String(), b.String()))
+	return cmp.Or(len(b.Damage)-len(a.Damage), len(b.Tables)-len(a.Tables), cmp.Compare(a.String(), b.String()))
 }
 
 // add joins the differences that have the same tables. The order of the records does not matter.
 func (c *DatabaseComparison) add(d DatabaseDifference) {
 	i := slices.IndexFunc(c.Differences, func(other DatabaseDifference) bool {
-		hasSameRetry := other.Retry == d.Retry && slices.Equal(other.Surplus, d.Surplus)
+		hasSameRetry := other.Retry == d.Retry && slices.Equal(other.Surplus, d.Surplus) && slices.Equal(other.Damage, d.Damage)
 		return other.Kind == d.Kind && other.Operation == d.Operation && hasSameRetry && slices.Equal(other.Tables, d.Tables)
 	})
 	if i < 0 {
@@ -162,6 +138,7 @@ func databaseComparisonOf(h *history.History, cycle int) *DatabaseComparison {
 	}
 	c := &DatabaseComparison{
 		IsGuaranteed: d.IsGuaranteed, Compared: d.Compared, Differences: []DatabaseDifference{}, LeftOut: d.LeftOut, Unlearned: d.Unlearned, Problem: d.Problem,
+		Except: d.Except, Uncompared: uncomparedWrites(h),
 	}
 	for _, stored := range d.Effects {
 		if e := stored.Without(d.LeftOut); e.Kind() != "" {
@@ -186,26 +163,29 @@ func (c *databaseCounter) add(r Record) {
 	c.sum.Compared += d.Compared
 	c.sum.Problem = max(c.sum.Problem, d.Problem)
 	c.sum.Unlearned = withNew(c.sum.Unlearned, d.Unlearned...)
+	c.sum.Except = withNew(c.sum.Except, d.Except...)
+	c.sum.Uncompared = withNew(c.sum.Uncompared, d.Uncompared...)
 	c.sum.LeftOut = each.AppendNew(c.sum.LeftOut, d.LeftOut...)
 	for _, difference := range d.Differences {
 		c.sum.add(difference)
 	}
 }
 
-// summarize withdraws the places that any cycle has seen vary. A guarantee that could not be tested is no pass.
+// summarize withdraws the places that any cycle has seen vary, unless they have failed a cycle. A comparison that was impossible is no pass.
 func (c *databaseCounter) summarize(s *Summary) {
 	if c.sum == nil {
 		return
 	}
 	sum := *c.sum
 	sum.Differences = []DatabaseDifference{}
+	sum.Uncompared = slices.Sorted(slices.Values(sum.Uncompared))
 	sum.Unlearned = slices.Sorted(slices.Values(sum.Unlearned))
 	sum.LeftOut = slices.SortedFunc(slices.Values(sum.LeftOut), func(a, b history.LeftOut) int {
 		return cmp.Or(cmp.Compare(a.String(), b.String()), cmp.Compare(a.Operation, b.Operation))
 	})
 	for _, d := range c.sum.Differences {
 		varies := func(p history.Place) bool {
-			return slices.ContainsFunc(sum.LeftOut, func(l history.LeftOut) bool { return l.Covers(d.Operation, p) })
+			return !sum.fails(d) && slices.ContainsFunc(sum.LeftOut, func(l history.LeftOut) bool { return l.Covers(d.Operation, p) })
 		}
 		d.Tables = slices.DeleteFunc(slices.Clone(d.Tables), varies)
 		d.Written = slices.DeleteFunc(slices.Clone(d.Written), varies)
@@ -223,22 +203,33 @@ func (c *databaseCounter) summarize(s *Summary) {
 		s.Notes = append(s.Notes, "the database was not compared: "+sum.Problem)
 	}
 	shouldHaveCompared := s.Search != nil || sum.Problem != ""
-	if sum.IsGuaranteed && sum.Compared == 0 && s.Verdict == Pass && shouldHaveCompared {
+	switch {
+	case s.Verdict != Pass:
+	case sum.IsGuaranteed && sum.Compared == 0 && shouldHaveCompared:
 		s.Verdict = Inconclusive
 		s.Reasons = append(s.Reasons, "all_or_nothing was not tested: "+cmp.Or(sum.Problem, "no fault at a request was compared; give the search more time with --for"))
+	case len(sum.Uncompared) > 0:
+		s.Verdict = Inconclusive
+		s.Reasons = append(s.Reasons, fmt.Sprintf("a fault has hit a write to %s, which could not be compared: %s; to accept that: %s",
+			strings.Join(sum.Uncompared, ", "), cmp.Or(sum.Problem, "too large"), sum.exceptLine(sum.Uncompared)))
 	}
 }
 
-// DescribeDifferences returns a sentence for each difference that fails no cycle, and then one about the key that changes that.
-// The receiver may be nil.
-func (c *DatabaseComparison) DescribeDifferences() (sentences []string, advice string) {
-	if c == nil || c.IsGuaranteed || len(c.Differences) == 0 {
-		return nil, ""
+func (c *DatabaseComparison) fails(d DatabaseDifference) bool {
+	return c.IsGuaranteed || len(d.Damage) > 0
+}
+
+// DescribeDifferences returns a sentence for each difference that fails no cycle. The receiver may be nil.
+func (c *DatabaseComparison) DescribeDifferences() (sentences []string) {
+	if c == nil {
+		return nil
 	}
 	for _, d := range c.Differences {
-		sentences = append(sentences, d.String())
+		if !c.fails(d) {
+			sentences = append(sentences, d.String())
+		}
 	}
-	return sentences, "to fail on these: all_or_nothing: true, or {except: [TABLE]}"
+	return sentences
 }
 
 // DescribeCoverage says how many faults were compared, and what was left out. The receiver may be nil.
@@ -278,10 +269,9 @@ func (c *DatabaseComparison) DescribeCoverage() (compared string, leftOut []stri
 // Describe returns all sentences about the comparison. The receiver may be nil.
 func (c *DatabaseComparison) Describe() []string {
 	compared, leftOut := c.DescribeCoverage()
-	differences, advice := c.DescribeDifferences()
 	for i, text := range leftOut {
 		leftOut[i] = "not compared: " + text
 	}
-	all := slices.Concat([]string{compared}, differences, []string{advice}, leftOut)
+	all := slices.Concat([]string{compared}, c.DescribeDifferences(), leftOut)
 	return slices.DeleteFunc(all, func(text string) bool { return text == "" })
 }

@@ -107,6 +107,8 @@ func explains(cause, s Symptom, deciding []Finding) bool {
 		return isCrash(cause) || cause.Checker != assertionsCheck
 	case s.Checker == RecoveryTimeCheck, isCrash(s):
 		return isCrash(cause)
+	case s.Checker == AllOrNothingCheck: // the invariant names the same damage in the words of its owner
+		return cause.isOfInvariant()
 	case mayFollowLoss(s):
 		return cause.Signature == dataLoss || isOfSameKeys
 	case f.Guarantee == "watch": // one wrong event also breaks the later rules: it takes the place of another one, for example

@@ -35,8 +35,8 @@ func printKnown(p printer, s metrics.Summary) {
 	for _, sentence := range k.sentences {
 		p.remark("  ", sentence)
 	}
-	if len(k.entries) > 0 {
-		p.line("\n%s", strings.Join(k.entries, "\n"))
+	if lines := append(s.AcceptingLines(), k.entries...); len(lines) > 0 {
+		p.line("\n%s", strings.Join(lines, "\n"))
 	}
 }
 

@@ -143,6 +143,7 @@ func (r result) footer() []screen.Paragraph {
 		details = []string{cmp.Or(r.style.Program, "chaosctl"), "check --verbose", ShellPath(printable(run))}
 	}
 	all = append(all, screen.Command("Details    ", details...))
+	all = append(all, screen.Verbatim(r.AcceptingLines()...))
 	if r.omitsEntries && len(r.known.entries) > 0 {
 		return append(all, paragraph("Accept     ", "the details have the lines that make these failures known"))
 	}

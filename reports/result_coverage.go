@@ -59,11 +59,10 @@ func (r result) coverage() []screen.Paragraph {
 	}...)
 }
 
-// differences returns the first differences of the database that fail no cycle, and the key that makes them fail. Beside a problem,
-// the screen has room for one.
+// differences returns the first differences of the database that fail no cycle. Beside a problem, the screen has room for one.
 func (r result) differences() (paragraphs []screen.Paragraph) {
 	const worth = worthCommand + 4 // so that the four lines of the first one outlast the commands
-	all, advice := r.Database.DescribeDifferences()
+	all := r.Database.DescribeDifferences()
 	if len(all) == 0 {
 		return nil
 	}
@@ -80,7 +79,7 @@ func (r result) differences() (paragraphs []screen.Paragraph) {
 	if more := len(all) - most; more > 0 {
 		rest = fmt.Sprintf("- the details have %d more", more)
 	}
-	return append(paragraphs, paragraph(label, rest, advice).Worth(worth-1))
+	return append(paragraphs, paragraph(label, rest).Worth(worth-1))
 }
 
 func (r result) sortNotes() (advice, ofLab, others []string) {

@@ -1,6 +1,7 @@
 package proxy
 
 import (
+	"maps"
 	"net"
 	"slices"
 	"strings"
@@ -39,6 +40,7 @@ func (p *Proxy) BeginLog() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.isLogging = true
+	p.sources = map[string]bool{}
 	p.log = slices.DeleteFunc(p.log, func(l *Logged) bool { return !l.Ended.IsZero() })
 }
 
@@ -52,6 +54,14 @@ func (p *Proxy) EndLog() []Logged {
 		all[i].Name = p.catalogs[l.Link].Name(l.Name)
 	}
 	return all
+}
+
+// TakeSources returns the tables that the logged SQL statements have read since the last call. They must not be stored.
+func (p *Proxy) TakeSources() []string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	defer clear(p.sources)
+	return slices.Collect(maps.Keys(p.sources))
 }
 
 // logRequests takes data of a client; the lock of the proxy is held. The data before the first mark continues an earlier request.
@@ -84,6 +94,9 @@ func (c *conn) logRequest(q *request) {
 		l.Response = history.ResponseOK
 	} else {
 		c.unended = append(c.unended, l)
+	}
+	for _, table := range q.Sources[:min(len(q.Sources), maxLogged-len(c.proxy.sources))] {
+		c.proxy.sources[table] = true
 	}
 	q.logged = l
 	c.lastLogged = l

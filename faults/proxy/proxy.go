@@ -41,6 +41,7 @@ type Proxy struct {
 
 	isLogging bool
 	log       []*Logged
+	sources   map[string]bool // see TakeSources
 
 	// See IdentifyCallers:
 	identified int

@@ -6,8 +6,8 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// allOrNothingCheck judges only the cycles that have compared a database whose description has the key of that name.
-const allOrNothingCheck = "all_or_nothing"
+// allOrNothingCheck judges only the cycles that have compared a database.
+const allOrNothingCheck = metrics.AllOrNothingCheck
 
 func allOrNothingChecker() Checker {
 	return Checker{
@@ -27,11 +27,8 @@ func allOrNothing(x *Cycle) metrics.Finding {
 	if d == nil {
 		return NotTested("no operation ran alone under a fault at a request")
 	}
-	for _, stored := range d.Effects {
-		e := stored.Without(d.LeftOut)
-		if e.Kind() == "" {
-			continue
-		}
+	if failing := d.Failing(); len(failing) > 0 {
+		e := failing[0]
 		operation := clip.Line(e.Operation, maxName)
 		difference := metrics.NewDatabaseDifference(x.History, e)
 		f := failSeenAt(e.Ended, []int{e.Index}, clip.Line(difference.String(), maxDefinition))

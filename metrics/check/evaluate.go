@@ -26,7 +26,7 @@ func EvaluateWith(checkers []Checker, h *history.History) (metrics.Verdict, []me
 	if slices.ContainsFunc(h.ResponseChecks, func(c history.ResponseCheck) bool { return c.Always }) {
 		names = append(names, e.builtins[position(All(), wrongResponsesCheck)].Name)
 	}
-	if h.Database != nil && h.Database.IsGuaranteed {
+	if d := h.Database; d != nil && (d.IsGuaranteed || d.IsJudged) {
 		names = append(names, e.builtins[position(All(), allOrNothingCheck)].Name)
 	}
 	for _, name := range h.Checkers {

@@ -8,8 +8,12 @@ import (
 // Database compares what operations have left in an SQL database under a fault with what undisturbed ones leave. It has the names of
 // tables and columns, and no values.
 type Database struct {
-	// IsGuaranteed is set if a difference fails the cycle, as with all_or_nothing in a description.
+	// IsGuaranteed is set if each difference fails the cycle, as with all_or_nothing in a description.
 	IsGuaranteed bool `json:"guaranteed,omitempty"`
+	// IsJudged is set if the effects name their Damage, which fails the cycle in any case.
+	IsJudged bool `json:"judged,omitempty"`
+	// Except has the patterns of the description for the places that may differ.
+	Except []string `json:"except,omitempty"`
 	// Compared counts the rounds that have a result. Effects has those of them that have differed.
 	Compared int       `json:"compared"`
 	Effects  []Effect  `json:"effects,omitempty"`
@@ -20,6 +24,16 @@ type Database struct {
 	Problem string `json:"problem,omitempty"`
 	// SpoiledFrom is the start of a retry that only the comparison has asked for, if an invariant did not hold after it.
 	SpoiledFrom time.Duration `json:"spoiled_from,omitempty"`
+}
+
+// Failing returns the effects that fail the cycle, without the places that are left out.
+func (d *Database) Failing() (all []Effect) {
+	for _, stored := range d.Effects {
+		if e := stored.Without(d.LeftOut); e.Kind() != "" && (d.IsGuaranteed || len(e.Damage) > 0) {
+			all = append(all, e)
+		}
+	}
+	return all
 }
 
 // Effect is what one attempt of an operation has left in the database, once the workers have had their time.
@@ -34,6 +48,8 @@ type Effect struct {
 	Retry string `json:"retry,omitempty"`
 	// Surplus is set if the retry has completed the operation. It lists the places where the first attempt has left extra data.
 	Surplus []Place `json:"surplus,omitempty"`
+	// Damage has the places whose difference is not harmless, as that in a log or an unused leftover would be.
+	Damage []Place `json:"damage,omitempty"`
 }
 
 // The values of Effect.Retry.
@@ -69,6 +85,7 @@ type PartState string
 const (
 	PartMissing PartState = "missing"
 	PartBegun   PartState = "begun" // such as one of three rows
+	PartLower   PartState = "lower" // the new rows are there, with a lower number than usual
 	PartDone    PartState = "done"
 	PartTwice   PartState = "twice"
 )
@@ -99,7 +116,7 @@ const (
 
 // Kind returns "" if the attempt has done everything, or if it has failed and done nothing.
 func (e Effect) Kind() EffectKind {
-	isShort := len(e.Places(PartMissing, PartBegun)) > 0
+	isShort := len(e.Lacking()) > 0
 	switch {
 	case len(e.Places(PartTwice)) > 0:
 		return DoneTwice
@@ -118,12 +135,16 @@ func (e Effect) Without(leftOut []LeftOut) Effect {
 	}
 	hadSurplus := len(e.Surplus) > 0
 	e.Surplus = slices.DeleteFunc(slices.Clone(e.Surplus), isLeftOut)
+	e.Damage = slices.DeleteFunc(slices.Clone(e.Damage), isLeftOut)
 	e.Parts = slices.DeleteFunc(slices.Clone(e.Parts), func(p Part) bool { return isLeftOut(p.Place) })
 	if hadSurplus && len(e.Surplus) == 0 { // nothing else remained after the retry
 		e.Parts = nil
 	}
 	return e
 }
+
+// Lacking returns the places with too little.
+func (e Effect) Lacking() []Place { return e.Places(PartMissing, PartBegun, PartLower) }
 
 // Places returns the places of the parts in some states. A table stands for its columns, because a missing row lacks all of them.
 func (e Effect) Places(states ...PartState) (places []Place) {

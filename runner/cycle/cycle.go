@@ -75,7 +75,7 @@ func newCycle(p *plan, d *deployment, past *pastCycles) *cycle {
 		guard: c.guard, prepared: d.faults, operator: diskOperator{scope: s},
 	}
 	database := &databaseObserver{
-		scope: s, load: c.load, audit: c.audit, work: c.work, isAttached: isAttached,
+		scope: s, load: c.load, audit: c.audit, work: c.work, requests: c.requests, isAttached: isAttached,
 		knowledge: &past.effects, cluster: &d.compared,
 	}
 	survey := &surveyor{plan: p, rec: rec, load: c.load, work: c.work, profile: c.profile, database: database}

@@ -34,6 +34,7 @@ type databaseObserver struct {
 	load       *loadDriver
 	audit      *audit
 	work       *workChecker
+	requests   *requestLog
 	isAttached bool
 	knowledge  *effects.Knowledge
 	cluster    *effects.Cluster
@@ -47,13 +48,12 @@ type databaseObserver struct {
 func (d *databaseObserver) open(bursts *clients.Bursts) {
 	d.bursts = bursts
 	app, isApplication := d.plan.Server.(describedApplication)
-	if d.observer != nil || !isApplication || d.isAttached || d.load.workload.BeginAgain == nil || d.plan.Policy.ComparesDatabase == CompareNever {
+	if d.observer != nil || !isApplication || d.isAttached || d.load.workload.BeginAgain == nil || d.plan.Policy.SkipsDatabase {
 		return
 	}
 	isCompared, isGuaranteed, except := app.AllOrNothing()
 	d.sampler.Servers = app.SQLServers(d.nodes.configs())
-	isWorthListing := d.plan.Policy.ComparesDatabase == CompareIfPossible && len(d.sampler.Servers) > 0
-	isWanted := isGuaranteed || isWorthListing
+	isWanted := isGuaranteed || len(d.sampler.Servers) > 0
 	if !isCompared || !isWanted {
 		return
 	}
@@ -78,7 +78,9 @@ func (d *databaseObserver) open(bursts *clients.Bursts) {
 func (d *databaseObserver) configOf(app application.Server) effects.Config {
 	config := effects.Config{Patience: d.plan.Settings.RecoveryLimit(), IsOver: d.plan.isOverdue}
 	for _, o := range app.Operations() {
-		if !o.IsRead {
+		if o.IsRead {
+			config.Reads = append(config.Reads, o.Name)
+		} else {
 			config.Operations = append(config.Operations, o.Name)
 		}
 		if o.Retries > 0 {
@@ -216,6 +218,14 @@ func (d *databaseObserver) Read(ctx context.Context) (*sqlstate.Sample, error) {
 	limited, cancel := context.WithTimeout(ctx, sampleTimeout)
 	defer cancel()
 	return d.sampler.Read(limited)
+}
+
+// TakeSources implements effects.Service.
+func (d *databaseObserver) TakeSources() []string {
+	if d.requests.proxy == nil {
+		return nil
+	}
+	return d.requests.proxy.TakeSources()
 }
 
 // Send implements effects.Service.

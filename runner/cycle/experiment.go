@@ -60,7 +60,7 @@ func (r *Runner) RunExperiment(ctx context.Context, number int, e Experiment) Re
 		Schedule:   schedule.Schedule{Name: "control", Rounds: make([]schedule.Round, e.loads()), Options: schedule.Options{Work: planned.Schedule.Work}},
 		Settings:   planned.Settings,
 		Workload:   planned.Workload,
-		Policy:     Policy{IsControl: true, SingleAttempt: true, SkipsDrivers: e.SkipsDrivers, ComparesDatabase: CompareNever},
+		Policy:     Policy{IsControl: true, SingleAttempt: true, SkipsDrivers: e.SkipsDrivers, SkipsDatabase: true},
 		Observes:   e.Observes,
 		experiment: &e,
 	}

@@ -24,8 +24,8 @@ type Policy struct {
 	IsControl bool
 	// SkipsDrivers runs none of the drivers of the description.
 	SkipsDrivers bool
-	// ComparesDatabase says when the cycle compares the database of an application before and after an operation.
-	ComparesDatabase Comparison
+	// SkipsDatabase does not compare the database of an application before and after an operation.
+	SkipsDatabase bool
 
 	// LogsRequests puts a proxy between different roles even if no fault needs one, so that a failure can be traced to a request.
 	// Applications always get it, and so does a service with a known failure that names a request.
@@ -33,13 +33,3 @@ type Policy struct {
 	// CollectsBehaviours records the kinds of log lines and files that the service shows for the first time.
 	CollectsBehaviours bool
 }
-
-// Comparison says when a cycle compares a database. Each cluster must first learn the baselines for that, which takes time.
-type Comparison int
-
-// The values of Comparison.
-const (
-	CompareIfPossible   Comparison = iota // also to list the differences that break no guarantee
-	CompareIfGuaranteed                   // only if the verdict depends on it
-	CompareNever
-)

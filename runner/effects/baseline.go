@@ -43,6 +43,8 @@ type baseline struct {
 	Terms map[quantity][]term
 	// Late has the tables that have still changed after the response.
 	Late []sqlstate.Object
+	// Weights tells damage from harmless differences. It is empty if each difference fails.
+	Weights map[quantity]weight
 }
 
 // term is an expected change: a constant, or a multiple of a number in the request.
@@ -79,7 +81,7 @@ type run struct {
 // newBaseline also returns the tables that it leaves out: those whose rows vary, and those without any regular change.
 // The late quantities have changed after a response.
 func newBaseline(runs []run, late map[quantity]bool) (b *baseline, varying []sqlstate.Object) {
-	b = &baseline{Steps: len(runs[0].changes), Terms: map[quantity][]term{}}
+	b = &baseline{Steps: len(runs[0].changes), Terms: map[quantity][]term{}, Weights: map[quantity]weight{}}
 	seen := map[quantity]bool{}
 	for _, r := range runs {
 		for step, c := range r.changes {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"chaosctl/cluster/sqlstate"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/history"
 )
 
@@ -15,13 +16,24 @@ type comparison struct {
 
 	subject attempt
 	others  []attempt
+	// followsError is set if the subject is the retry of an attempt that has failed.
+	followsError bool
 	// isDoubtful reports whether work from before the first sample may have added to a table. It may be nil.
 	isDoubtful func(sqlstate.Object) bool
 }
 
 // effect returns the state of each change that the subject should have made. For one that has failed, those are the changes of its
-// last step.
+// last step. Changes that do not matter only count if all others are in order.
 func (c comparison) effect(found changes) history.Effect {
+	e := c.wholeEffect(found)
+	if essential := c.essential(e); essential.Kind() != "" {
+		essential.Damage = each.AppendNew(essential.Places(history.PartTwice), essential.Lacking()...)
+		return essential
+	}
+	return e
+}
+
+func (c comparison) wholeEffect(found changes) history.Effect {
 	e := history.Effect{Operation: c.subject.ID, Index: c.subject.Index, IsAcknowledged: c.subject.isAcknowledged()}
 	b := c.Baselines[c.subject.ID]
 	upserted := c.upsertedTables(b, found)
@@ -37,6 +49,9 @@ func (c comparison) effect(found changes) history.Effect {
 		if part.State == history.PartDone && isSecondRowChanged(b, c.subject, q, own, found) {
 			part.State = history.PartTwice
 		}
+		if part.State == "" && q.Measure == amountAdded {
+			part.State = c.stateOfNumber(b, q, own, found)
+		}
 		isDoubtful := c.isDoubtful != nil && c.isDoubtful(q.Table)
 		isCertain := part.State == history.PartMissing || !isDoubtful
 		if part.State != "" && isCertain && !slices.Contains(e.Parts, part) {
@@ -44,6 +59,18 @@ func (c comparison) effect(found changes) history.Effect {
 		}
 	}
 	return e
+}
+
+// stateOfNumber returns "" unless the table has exactly the usual new rows.
+func (c comparison) stateOfNumber(b *baseline, q quantity, own float64, found changes) history.PartState {
+	rows := quantity{Table: q.Table, Measure: rowsAdded}
+	ownRows, areRowsKnown := c.withoutOthers(rows, found[rows])
+	usualRows, _ := b.expected(rows, c.subject, c.begunSteps(b))
+	usual, isKnown := b.expected(q, c.subject, c.begunSteps(b))
+	if !isKnown || !areRowsKnown || usualRows == 0 || ownRows != usualRows {
+		return ""
+	}
+	return numberState(q.Column, own, usual)
 }
 
 // upsertedTables returns the tables in which the subject has inserted a row in place of an update. They are not compared.
@@ -172,7 +199,7 @@ func (c comparison) state(b *baseline, q quantity, found float64) history.PartSt
 	case !isKnown, !isStartKnown:
 		return ""
 	case q.Measure == amountAdded: // the rows show the rest. A sum of 1 is mostly a count of attempts or a version.
-		if whole > 1 && isNear(found, 2*whole) {
+		if whole > 1 && isNear(found, 2*whole) && !statusColumn.MatchString(snakeCase(q.Column)) {
 			return history.PartTwice
 		}
 		return ""
@@ -243,18 +270,17 @@ func (k *Knowledge) comparisons(attempts []attempt) (all []comparison) {
 	return all
 }
 
-// firstDifference returns the first comparison whose effect differs, or else the first one.
+// firstDifference returns the first comparison with damage, or else the first one whose effect differs, or else the first one.
 func firstDifference(all []comparison, found changes) (comparison, history.Effect) {
-	for _, c := range all {
-		if e := c.effect(found); e.Kind() != "" {
-			return c, e
-		}
+	i := slices.IndexFunc(all, func(c comparison) bool { return len(c.effect(found).Damage) > 0 })
+	if i < 0 {
+		i = max(0, slices.IndexFunc(all, func(c comparison) bool { return c.effect(found).Kind() != "" }))
 	}
-	return all[0], all[0].effect(found)
+	return all[i], all[i].effect(found)
 }
 
-// isWholeTwice reports whether an attempt that had failed was finished after all, in addition to its retry, which is the subject.
-func (c comparison) isWholeTwice(failed comparison, found changes) bool {
+// effectBeside returns the effect of a retry, which is the subject, if the attempt that had failed was finished after all.
+func (c comparison) effectBeside(failed comparison, found changes) history.Effect {
 	b := c.Baselines[c.subject.ID]
 	rest := changes{}
 	for q := range b.Terms {
@@ -269,7 +295,7 @@ func (c comparison) isWholeTwice(failed comparison, found changes) bool {
 			rest[q], _ = b.expected(q, c.subject, b.Steps)
 		}
 	}
-	return c.effect(rest).Kind() == ""
+	return c.effect(rest)
 }
 
 // showsWork reports whether the work of the subject shows in a quantity that the other attempts do not hide.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"chaosctl/cluster/sqlstate"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/history"
 )
 
@@ -23,11 +24,16 @@ const (
 // ones, and find changes that are only rare.
 func (r *Round) confirm(ctx context.Context, attempts []attempt, e history.Effect) (history.Effect, error) {
 	isDeclined := false
+	before := r.settled
+	var repeated attempt
 	same, err := r.control(ctx, func() (all []attempt) {
 		for _, a := range attempts {
 			again := newAttempt(r.Repeat(ctx, a.Operation))
 			isDeclinedAgain := a.isDeclined() && again.Code == a.Code && again.Outcome == a.Outcome
 			isDeclined = isDeclined || isDeclinedAgain
+			if a.Index == e.Index {
+				repeated = again
+			}
 			all = append(all, again)
 		}
 		return all
@@ -35,15 +41,22 @@ func (r *Round) confirm(ctx context.Context, attempts []attempt, e history.Effec
 	if err != nil || isDeclined { // the fault was not the reason for the refusal
 		return e, errUndecided
 	}
+	if e.Retry == history.RetryFailed && repeated.isDeclined() && r.leavesSame(repeated, before, e) {
+		return e, errUndecided
+	}
 	controls := []control{same}
 	name := describe(e)
+	limit := controlTime
+	if r.fails(e) { // a later cycle cannot withdraw a failure
+		limit = r.Patience
+	}
 	for began := time.Now(); !r.confirmed[name] && !r.IsOver(); {
 		fresh, err := r.control(ctx, func() []attempt { return []attempt{newAttempt(r.Send(ctx, e.Operation))} })
 		if err != nil {
 			return e, err
 		}
 		controls = append(controls, fresh)
-		isTimeUp := len(controls) >= leastControls && time.Since(began) > r.controlTime()
+		isTimeUp := len(controls) >= leastControls && time.Since(began) > limit
 		if isTimeUp || len(controls) == mostControls || !fresh.isValid || len(fresh.differing) > 0 {
 			r.confirmed = withKey(r.confirmed, name)
 		}
@@ -52,12 +65,12 @@ func (r *Round) confirm(ctx context.Context, attempts []attempt, e history.Effec
 	return e.Without(r.LeftOut), nil
 }
 
-// controlTime is longer before a failure, which a later cycle cannot withdraw.
-func (o *Observer) controlTime() time.Duration {
-	if o.IsGuaranteed {
-		return o.Patience
-	}
-	return controlTime
+// leavesSame reports whether an undisturbed attempt that was declined has written all that a failed one has written. Suppose that a
+// shop keeps each order whose card is declined. A fault after that write, and a declined retry, then leave nothing unusual.
+func (r *Round) leavesSame(declined attempt, before *sqlstate.Sample, e history.Effect) bool {
+	c := comparison{Knowledge: r.Knowledge, subject: declined}
+	written := c.wholeEffect(changesBetween(before, r.settled)).Places(history.PartDone, history.PartBegun)
+	return len(each.Without(e.Places(history.PartDone, history.PartBegun), written)) == 0
 }
 
 // control is the result of undisturbed attempts.
@@ -110,13 +123,13 @@ func controlOf(all []comparison, found changes) control {
 	hasOtherDifference := false
 	for _, c := range all {
 		late := c.Baselines[c.subject.ID].Late
-		for _, p := range c.effect(found).Parts {
+		for _, p := range c.wholeEffect(found).Parts {
 			if p.State == history.PartDone {
 				continue
 			}
 			result.differing = append(result.differing, history.LeftOut{Place: p.Place, Operation: c.subject.ID})
 			isLate := slices.ContainsFunc(late, func(table sqlstate.Object) bool { return table.Table == p.Table })
-			hasOtherDifference = hasOtherDifference || !isLate || p.State == history.PartTwice
+			hasOtherDifference = hasOtherDifference || !isLate || p.State == history.PartTwice || p.State == history.PartLower
 		}
 	}
 	result.lacksWork = len(result.differing) > 0 && !hasOtherDifference

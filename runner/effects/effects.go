@@ -3,7 +3,8 @@
 // Suppose that five undisturbed sign-ups each add one row to users and one to addresses. That is their baseline. A round of the sweep
 // then loses the response to "INSERT INTO users", and the client gets an error. The database has the user and no address, so the same
 // client tries again, and is refused. The workers get their time, and the address is still missing. Further undisturbed sign-ups show
-// that the baseline still holds. Only then is the effect recorded: the sign-up is half done.
+// that the baseline still holds. Only then is the effect recorded: the sign-up is half done. That is damage, which fails the cycle.
+// A missing session would only be listed.
 //
 // The package counts rows and amounts between two samples, so no other operation may run beside the one that it observes.
 package effects
@@ -22,6 +23,8 @@ import (
 type Service interface {
 	// Read returns the data at this moment.
 	Read(ctx context.Context) (*sqlstate.Sample, error)
+	// TakeSources returns the tables that the application has read since the last call, without their schemas and in lower case.
+	TakeSources() []string
 	// Send runs an operation. For an unknown name, it chooses any change.
 	Send(ctx context.Context, name string) history.Operation
 	// Repeat runs a new operation with the random values of an earlier one.
@@ -39,6 +42,7 @@ type Service interface {
 // Config describes the service.
 type Config struct {
 	Operations []string // those that change something
+	Reads      []string // the others
 	// HasWorkers is set if a role may do work after a response.
 	HasWorkers bool
 	// HasInvariants is set if the description has any, and AwaitsWork if one of them holds eventually.
@@ -47,7 +51,7 @@ type Config struct {
 	Retried []string
 	// Patience is the time in which the service must have finished an operation after a fault.
 	Patience time.Duration
-	// IsGuaranteed is set if a difference fails the cycle. Except has patterns for the tables and columns that may differ.
+	// IsGuaranteed is set if each difference fails the cycle, and not only damage. Except has patterns for the tables and columns that may differ.
 	IsGuaranteed bool
 	Except       []string
 	// IsOver reports whether the search has no time left for a wait.
@@ -91,6 +95,8 @@ var errUndecided = errors.New("the changes cannot be attributed")
 func (o *Observer) Result() *history.Database {
 	result := o.result
 	result.IsGuaranteed = o.IsGuaranteed
+	result.IsJudged = true
+	result.Except = o.Except
 	result.LeftOut = slices.Clone(o.LeftOut)
 	result.Unlearned = o.Unlearned
 	result.Problem = o.Problem
@@ -106,10 +112,11 @@ func (o *Observer) giveUp() {
 	o.Disturb()
 }
 
-// HasFailed reports whether an effect breaks the guarantee all_or_nothing.
-func (o *Observer) HasFailed() bool {
-	return o.IsGuaranteed && slices.ContainsFunc(o.result.Effects, func(e history.Effect) bool { return e.Without(o.LeftOut).Kind() != "" })
-}
+// HasFailed reports whether an effect fails the cycle.
+func (o *Observer) HasFailed() bool { return len(o.Result().Failing()) > 0 }
+
+// fails reports whether an effect would fail the cycle if it lasted.
+func (o *Observer) fails(e history.Effect) bool { return o.IsGuaranteed || len(e.Damage) > 0 }
 
 // read leaves out the tables that may differ.
 func (o *Observer) read(ctx context.Context) (*sqlstate.Sample, error) {

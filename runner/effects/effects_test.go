@@ -181,6 +181,9 @@ func TestHeartbeatIsLeftOut(t *testing.T) {
 func observe(t *testing.T, start func() *shop, except []string) *history.Database {
 	t.Helper()
 	config := effects.Config{Operations: []string{"op"}, Patience: 10 * time.Second, Except: except, IsOver: func() bool { return false }}
+	if start().reads != nil {
+		config.Reads = []string{"read"}
+	}
 	first := &effects.Observer{Service: start(), Config: config, Knowledge: &effects.Knowledge{}, Cluster: &effects.Cluster{}}
 	first.Learn(t.Context())
 	text, err := json.Marshal(first.Knowledge)

@@ -46,6 +46,7 @@ func (o *Observer) learn(ctx context.Context) error {
 	if err := o.checkSpeed(ctx); err != nil {
 		return err
 	}
+	o.TakeSources() // those of the start, such as a migration, say nothing about the operations
 	if err := o.learnTiming(ctx); err != nil {
 		return err
 	}
@@ -56,7 +57,29 @@ func (o *Observer) learn(ctx context.Context) error {
 			return err
 		}
 	}
+	if !o.IsGuaranteed {
+		o.learnWeights(ctx)
+	}
 	return nil
+}
+
+// learnWeights finds out which tables matter to the application.
+func (o *Observer) learnWeights(ctx context.Context) {
+	ofOthers := o.TakeSources()
+	for _, name := range o.Reads {
+		o.Send(ctx, name)
+	}
+	var r readers
+	if len(o.Reads) > 0 {
+		r.ofReads = o.TakeSources()
+	}
+	o.InvariantsHold(ctx)
+	r.ofAll = slices.Concat(ofOthers, r.ofReads, o.TakeSources())
+	for _, b := range o.Baselines {
+		for q := range b.Terms {
+			b.Weights[q] = b.weigh(q, r)
+		}
+	}
 }
 
 // checkSpeed takes the fastest of some samples, because the first one must connect, and the host may delay another one.

@@ -115,7 +115,7 @@ func (r *Round) awaitEffect(ctx context.Context, all []comparison, quiet time.Du
 	w, err := r.watch(ctx, quietFor(quiet), func(w watch) bool {
 		found := changesBetween(r.before, w.last)
 		_, e := firstDifference(all, found)
-		return e.Kind() == "" && len(e.Places(history.PartMissing)) == 0
+		return e.Kind() == "" && len(e.Lacking()) == 0
 	})
 	if err != nil {
 		return comparison{}, history.Effect{}, err
@@ -147,7 +147,7 @@ func (r *Round) awaitRepair(ctx context.Context, all []comparison, first history
 	if open(r.settled) == "" {
 		return first, nil
 	}
-	if err := r.awaitEnd(ctx, all[0].subject, open); err != nil {
+	if err := r.awaitEnd(ctx, all[0].subject, r.fails(first), open); err != nil {
 		return first, err
 	}
 	_, e := firstDifference(all, changesBetween(r.before, r.settled))
@@ -156,11 +156,11 @@ func (r *Round) awaitRepair(ctx context.Context, all []comparison, first history
 
 // awaitEnd watches the database until a function names no open difference, or the service has had its time. It leaves a difference to
 // the invariants if they see one too, because they would wait for the same time again.
-func (r *Round) awaitEnd(ctx context.Context, subject attempt, open func(*sqlstate.Sample) string) error {
+func (r *Round) awaitEnd(ctx context.Context, subject attempt, mayFail bool, open func(*sqlstate.Sample) string) error {
 	if !r.InvariantsHold(ctx) {
 		return errUndecided
 	}
-	w, err := r.watch(ctx, lasting(r.patienceFor(subject, open(r.settled))), func(w watch) bool { return open(w.last) == "" })
+	w, err := r.watch(ctx, lasting(r.patienceFor(subject, mayFail, open(r.settled))), func(w watch) bool { return open(w.last) == "" })
 	if err != nil {
 		return err
 	}
@@ -181,11 +181,11 @@ func (r *Round) awaitEnd(ctx context.Context, subject attempt, open func(*sqlsta
 
 // patienceFor spends the whole limit only where it can change the result. A correct service always gets it, because none of its
 // differences lasts. One that has left a difference for that long, and has no worker to mend it, gets a second for the next.
-func (r *Round) patienceFor(subject attempt, difference string) time.Duration {
+func (r *Round) patienceFor(subject attempt, mayFail bool, difference string) time.Duration {
 	switch {
-	case r.lasting[difference] && !r.IsGuaranteed:
+	case r.lasting[difference] && !mayFail:
 		return 0
-	case len(r.lasting) == 0, r.IsGuaranteed, r.HasWorkers, r.repairs, r.mayWorkLater(subject):
+	case len(r.lasting) == 0, mayFail, r.HasWorkers, r.repairs, r.mayWorkLater(subject):
 		return r.limit()
 	}
 	return min(timerTime, r.Patience)
@@ -200,54 +200,80 @@ func withKey(set map[string]bool, key string) map[string]bool {
 }
 
 // retry lets the same user try again after an error that has left a part. It returns the effect without parts if that has mended it.
-func (r *Round) retry(ctx context.Context, c comparison, e history.Effect) (history.Effect, error) {
-	name := c.subject.ID
-	if r.spoiling[name] || !r.InvariantsHold(ctx) {
-		return e, errUndecided
+// A retry that fails is repeated once the service has had its time, because the first attempt may have held a lock with a lease.
+func (r *Round) retry(ctx context.Context, c comparison, first history.Effect) (history.Effect, error) {
+	if r.spoiling[c.subject.ID] || !r.InvariantsHold(ctx) {
+		return first, errUndecided
 	}
-	began := r.Elapsed()
 	again := c
-	for range maxRetries {
-		again.subject = newAttempt(r.Retry(ctx, c.subject.Operation))
-		if !again.subject.IsServerError() {
+	again.followsError = true
+	open := func(s *sqlstate.Sample) string {
+		if e := afterRetry(c, again, first, changesBetween(r.before, s)); e.Kind() != "" {
+			return describe(e)
+		}
+		return ""
+	}
+	result := func() history.Effect { return afterRetry(c, again, first, changesBetween(r.before, r.settled)) }
+	for _, isLast := range []bool{false, true} {
+		if err := r.sendRetry(ctx, c.subject, &again.subject, open); err != nil {
+			return first, err
+		}
+		isRefusedForGood := isLast && !again.subject.isAcknowledged()
+		if open(r.settled) != "" && !isRefusedForGood {
+			if err := r.awaitEnd(ctx, c.subject, r.fails(result()), open); err != nil {
+				return first, err
+			}
+		}
+		if open(r.settled) == "" || again.subject.isAcknowledged() {
 			break
 		}
 	}
-	open := func(s *sqlstate.Sample) string {
-		found := changesBetween(r.before, s)
-		if again.effect(found).Kind() == "" || again.isWholeTwice(c, found) {
-			return ""
+	return result(), nil
+}
+
+// sendRetry stores the attempt in retried, and waits for its work.
+func (r *Round) sendRetry(ctx context.Context, failed attempt, retried *attempt, open func(*sqlstate.Sample) string) error {
+	began := r.Elapsed()
+	for range maxRetries {
+		*retried = newAttempt(r.Retry(ctx, failed.Operation))
+		if !retried.IsServerError() {
+			break
 		}
-		return describe(e) + " then " + describe(again.effect(found))
 	}
-	w, err := r.watch(ctx, quietFor(r.quietAfter(again.subject, []attempt{again.subject})), func(w watch) bool {
-		return again.subject.isAcknowledged() && open(w.last) == ""
+	w, err := r.watch(ctx, quietFor(r.quietAfter(*retried, []attempt{*retried})), func(w watch) bool {
+		return retried.isAcknowledged() && open(w.last) == ""
 	})
 	if err != nil {
-		return e, err
+		return err
 	}
 	r.settleAt(w.last)
-	if r.HasInvariants && !slices.Contains(r.Retried, name) && !r.InvariantsHold(ctx) { // they may rely on a single attempt
+	if r.HasInvariants && !slices.Contains(r.Retried, failed.ID) && !r.InvariantsHold(ctx) { // they may rely on a single attempt
 		r.result.SpoiledFrom = began
-		r.spoiling = withKey(r.spoiling, name)
+		r.spoiling = withKey(r.spoiling, failed.ID)
 		r.IsSpent = true
-		return e, errUndecided
+		return errUndecided
 	}
-	if open(r.settled) != "" {
-		if err := r.awaitEnd(ctx, c.subject, open); err != nil {
-			return e, err
-		}
+	return nil
+}
+
+// afterRetry completes the effect of a failed attempt with the result of its retry.
+func afterRetry(failed, again comparison, e history.Effect, found changes) history.Effect {
+	both := again.effect(found)
+	beside := again.effectBeside(failed, found)
+	if both.Kind() == "" || beside.Kind() == "" {
+		e.Parts = nil
+		return e
+	}
+	e.Damage = again.damageAfter(e, both)
+	if both.IsAcknowledged && len(beside.Damage) == 0 {
+		e.Damage = nil
 	}
 	e.Retry = history.RetryFailed
-	if again.subject.isAcknowledged() {
+	if both.IsAcknowledged {
 		e.Retry = history.RetryOK
-		last := again.effect(changesBetween(r.before, r.settled))
-		if len(last.Places(history.PartMissing, history.PartBegun)) == 0 {
-			e.Surplus = last.Places(history.PartTwice)
+		if len(both.Lacking()) == 0 {
+			e.Surplus = both.Places(history.PartTwice)
 		}
 	}
-	if open(r.settled) == "" {
-		e.Parts = nil
-	}
-	return e, nil
+	return e
 }

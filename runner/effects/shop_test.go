@@ -21,6 +21,8 @@ type shop struct {
 	steps    int    // that the running operation has begun
 	between  func() // may be nil
 
+	reads      []string // the tables that the operation "read" reads; without any, there is no such operation
+	sources    []string
 	started    time.Time
 	tables     map[string]map[string]int
 	taken      int // seats
@@ -43,6 +45,9 @@ type request struct {
 
 func newShop(code script) *shop {
 	tables := map[string]map[string]int{"accounts": {"only": 1}, "users": {}, "addresses": {}, "orders": {}, "payments": {}, "log": {}}
+	for _, name := range []string{"sessions", "breadcrumbs", "ledger"} {
+		tables[name] = map[string]int{}
+	}
 	tables["seats"] = map[string]int{}
 	for seat := range 200 {
 		tables["seats"][strconv.Itoa(seat)] = 0
@@ -102,7 +107,16 @@ func (s *shop) newRequest() request {
 	return request{key: fmt.Sprint("key", number), number: number, amount: 2 + number*7%13}
 }
 
-func (s *shop) Send(ctx context.Context, _ string) history.Operation {
+func (s *shop) TakeSources() (sources []string) {
+	sources, s.sources = s.sources, nil
+	return sources
+}
+
+func (s *shop) Send(ctx context.Context, name string) history.Operation {
+	if name == "read" {
+		s.sources = s.reads
+		return history.Operation{}
+	}
 	s.between = application.StepObserver(ctx)
 	defer func() { s.between = nil }()
 	return s.perform(s.newRequest())

@@ -12,12 +12,10 @@ func Policy() cycle.Policy {
 	return p
 }
 
-// RepeatPolicy returns the policy for the cycle that a replay or a trial is about. It waits as long as a cycle with named faults does,
-// and asks only for the verdict.
+// RepeatPolicy returns the policy for the cycle that a replay or a trial is about. It waits as long as a cycle with named faults does.
 func RepeatPolicy() cycle.Policy {
 	p := generatedPolicy()
 	p.StopsAtKnownFailure = true
-	p.ComparesDatabase = cycle.CompareIfGuaranteed
 	return p
 }
 

@@ -18,6 +18,7 @@ type Request struct {
 	// These may hold values and credentials, so they must not be stored:
 	Line    RequestLine // zero unless it is HTTP/1
 	Cancels string      // the Session of another connection, whose current request it cancels
+	Sources []string    // in SQL: the tables that it may read, in lower case
 	sent    string      // Name before masking; may be empty if that changed nothing
 	query   string      // of a URL
 

@@ -2,6 +2,7 @@ package protocol
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 )
 
@@ -38,6 +39,7 @@ type statement struct {
 	// hidesWrite is set if it may write although its name and effect are those of a read, as for SELECT INTO.
 	hidesWrite bool
 
+	sources    []string // see Request
 	risk       sqlRisk
 	hasSeveral bool   // it stands for a query with several statements
 	parameters uint64 // of a prepared statement of MySQL
@@ -46,7 +48,7 @@ type statement struct {
 func (s statement) request() Request {
 	return Request{
 		Name: s.name, IsHandshake: s.effect == setsUp, IsRead: s.effect == controls || s.effect == reads,
-		MayCommit: s.mayCommit, Cancels: s.cancels, sent: s.sent, obstacle: s.obstacle,
+		MayCommit: s.mayCommit, Cancels: s.cancels, Sources: s.sources, sent: s.sent, obstacle: s.obstacle,
 	}
 }
 
@@ -146,10 +148,12 @@ func (s *sqlSession) runQuery(query string) statement {
 	for l.nextStatement() {
 		next := s.run(s.parseNext(&l))
 		mayCommit := chosen.mayCommit || next.mayCommit
+		sources := slices.Concat(chosen.sources, next.sources)
 		if next.effect > chosen.effect {
 			chosen = next
 		}
 		chosen.mayCommit = mayCommit
+		chosen.sources = sources[:min(len(sources), maxSources)]
 		chosen.hasSeveral = true
 	}
 	if chosen.hasSeveral {
@@ -187,6 +191,7 @@ func parseWithValues(l *sqlLexer) statement {
 	start := *l
 	s := parseStatement(l)
 	s.risk = riskOf(s, start)
+	s.sources = sourcesOf(start)
 	s.hidesWrite = s.hidesWrite || hidesWrite(s, start)
 	if strings.Contains(s.name, "*") {
 		start.keepsValues = true

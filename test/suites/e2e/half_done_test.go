@@ -31,7 +31,7 @@ func aloneWith(operation, fault, request string) string {
 
 func TestHalfDoneOperationFailsUntilItIsFixed(t *testing.T) {
 	t.Parallel()
-	p := sqlshopProject(t, "postgres", "all_or_nothing: {except: [visits]}\n")
+	p := sqlshopProject(t, "postgres", "")
 	s := p.ask(1, "run", "--system", "shop.yaml", "--set", "bugs=half_user", "--cycles", "1", "--max-recovery", "3s",
 		"--schedule", aloneWith("signup", "drop_acks", "INSERT INTO users"))
 	f := s.Failures[0]
@@ -45,15 +45,22 @@ func TestHalfDoneOperationFailsUntilItIsFixed(t *testing.T) {
 	}
 }
 
-func TestDifferenceInADatabaseIsListed(t *testing.T) {
+func TestDamageFailsUntilItIsAccepted(t *testing.T) {
 	t.Parallel()
-	r := sqlshopProject(t, "mariadb", "").run(t, currentUser(), "run", "--system", "shop.yaml", "--set", "bugs=double_deposit",
-		"--cycles", "1", "--max-recovery", "3s", "--schedule", aloneWith("deposit", "drop_acks", "UPDATE accounts"))
+	deposit := func(lines string) result {
+		return sqlshopProject(t, "mariadb", lines).run(t, currentUser(), "run", "--system", "shop.yaml", "--set", "bugs=double_deposit",
+			"--cycles", "1", "--max-recovery", "3s", "--schedule", aloneWith("deposit", "drop_acks", "UPDATE accounts"))
+	}
+	const line = "all_or_nothing: {except: [accounts.balance], strict: false}"
+	r := deposit("")
+	r.wantStatus(t, 1)
+	wantPhrases(t, "the result", r.stdout, "deposit is done twice", line)
+	r = deposit(line + "\n")
 	r.wantStatus(t, 0)
-	wantPhrases(t, "the result", r.stdout, "deposit is done twice", "accounts.balance", "all_or_nothing: true", "heartbeats")
+	wantPhrases(t, "the result", r.stdout, "heartbeats")
 }
 
-func TestSearchListsThePlantedDifferencesAlone(t *testing.T) {
+func TestSearchFindsThePlantedDifferencesAlone(t *testing.T) {
 	needs.Long(t)
 	planted := []string{
 		"deposit is done twice", "discard is acknowledged, but incomplete", "order is acknowledged, but incomplete", "signup is half done",
@@ -61,10 +68,13 @@ func TestSearchListsThePlantedDifferencesAlone(t *testing.T) {
 	for _, engine := range []string{"postgres", "mariadb"} {
 		for bugs, want := range map[string][]string{"none": nil, "half_user,double_deposit,kept_draft,unpaid_order": planted} {
 			t.Run(engine+" "+bugs, func(t *testing.T) {
-				s := sqlshopProject(t, engine, "").ask(0, "run", "--system", "shop.yaml", "--set", "bugs="+bugs, "--for", "2m", "--max-recovery", "5s")
+				s := sqlshopProject(t, engine, "").ask(min(1, len(want)), "run", "--system", "shop.yaml", "--set", "bugs="+bugs, "--for", "2m", "--max-recovery", "5s")
 				var got []string
 				for _, d := range s.Database.Differences {
 					got = append(got, d.Operation+" is "+string(d.Kind))
+					if len(d.Damage) == 0 {
+						t.Errorf("%v is only listed", d)
+					}
 				}
 				slices.Sort(got)
 				if !slices.Equal(slices.Compact(got), want) || s.Database.Compared == 0 {

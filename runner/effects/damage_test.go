@@ -1,0 +1,156 @@
+package effects_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// depositWith raises the balance once, and adds a row to a table: so many under the fault. The row may have the amount.
+func depositWith(table string, rows int, hasAmount bool) script {
+	return func(s *shop, r request) int {
+		s.raise(r.amount)
+		count, amount := 1, 0
+		if r.isHit {
+			count = rows
+		}
+		if hasAmount {
+			amount = r.amount
+		}
+		for i := range count {
+			s.put(table, fmt.Sprint(r.key, "/", i), amount)
+		}
+		return 200
+	}
+}
+
+// failsAfter makes a first change, and fails before its order if it meets the fault.
+func failsAfter(first func(s *shop, r request)) script {
+	return func(s *shop, r request) int {
+		first(s, r)
+		if r.isHit {
+			return 503
+		}
+		s.put("orders", r.key, 0)
+		return 200
+	}
+}
+
+func addRow(table string, factor int) func(*shop, request) {
+	return func(s *shop, r request) { s.put(table, fmt.Sprint(r.key, r.isHit), factor*r.amount) }
+}
+
+// signUpWithSession refuses a retry, although only the session is missing.
+func signUpWithSession(s *shop, r request) int {
+	if s.has("users", r.key) {
+		return 409
+	}
+	s.put("users", r.key, 0)
+	if r.isHit {
+		return 503
+	}
+	s.put("sessions", r.key, 0)
+	return 200
+}
+
+// depositWithLog fails after its work. It has no key for idempotency, so a retry deposits again.
+func depositWithLog(s *shop, r request) int {
+	s.raise(r.amount)
+	if r.isHit {
+		return 503
+	}
+	s.put("log", r.key, 0)
+	return 200
+}
+
+// leasedSignUp refuses a retry for three seconds, and then completes it.
+func leasedSignUp() script {
+	var leasedUntil time.Time
+	return func(s *shop, r request) int {
+		if s.has("users", r.key) && time.Now().Before(leasedUntil) {
+			return 409
+		}
+		leasedUntil = time.Now().Add(3 * time.Second)
+		return signUp(false)(s, r)
+	}
+}
+
+// declinedOrder logs each attempt. It would also decline the order that meets the fault without that fault.
+func declinedOrder() script {
+	declined := 0
+	return func(s *shop, r request) int {
+		s.put("log", fmt.Sprint(len(s.operations)), 0)
+		switch {
+		case r.isHit:
+			declined = r.amount
+			return 503
+		case r.amount == declined:
+			return 402
+		}
+		s.put("orders", r.key, 0)
+		return 200
+	}
+}
+
+// numberedOrder ends with the number 2, and with another one under the fault.
+func numberedOrder(number int) script {
+	return func(s *shop, r request) int {
+		s.put("orders", r.key, 2)
+		if r.isHit {
+			s.put("orders", r.key, number)
+		}
+		return 200
+	}
+}
+
+func TestDamageIsToldFromHarmlessDifferences(t *testing.T) {
+	const listed = "listed"
+	for name, c := range map[string]struct {
+		script script
+		reads  string
+		want   string // the damage, or listed, or empty for no difference
+	}{
+		"an amount twice":                {script: deposit(2, 200), want: "[accounts.amount]"},
+		"a job is lost":                  {script: order(time.Hour), want: "[payments]"},
+		"a log twice":                    {script: depositWith("log", 2, true), want: listed},
+		"a log is missing":               {script: depositWith("log", 0, false), want: listed},
+		"a log that is read":             {script: depositWith("log", 0, false), reads: "log", want: "[log]"},
+		"a session that is read":         {script: depositWith("sessions", 2, false), reads: "sessions", want: listed},
+		"a table that no read needs":     {script: depositWith("breadcrumbs", 0, false), reads: "accounts", want: listed},
+		"a table without any reads":      {script: depositWith("breadcrumbs", 0, false), want: "[breadcrumbs]"},
+		"a ledger that no read needs":    {script: depositWith("ledger", 2, true), reads: "accounts", want: "[ledger]"},
+		"a retry is refused":             {script: signUp(true), want: "[addresses]"},
+		"refused for a while":            {script: leasedSignUp()},
+		"refused in any case":            {script: declinedOrder()},
+		"refused, without a session":     {script: signUpWithSession, want: listed},
+		"an error after all but the log": {script: depositWithLog, want: listed},
+		"an older row stays changed":     {script: failsAfter(func(s *shop, r request) { s.raise(r.amount) }), want: "[accounts.amount]"},
+		"an unused leftover":             {script: failsAfter(addRow("addresses", 0)), reads: "addresses", want: listed},
+		"a leftover that counts":         {script: failsAfter(addRow("ledger", 1)), reads: "ledger", want: "[ledger]"},
+		"a number stays lower":           {script: numberedOrder(1), want: "[orders.amount]"},
+		"a number counts attempts":       {script: numberedOrder(3)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				result := observe(t, func() *shop {
+					s := newShop(c.script)
+					if c.reads != "" {
+						s.reads = strings.Fields(c.reads)
+					}
+					return s
+				}, nil)
+				got := ""
+				if failing := result.Failing(); len(failing) > 0 {
+					got = fmt.Sprint(failing[0].Damage)
+				} else if len(result.Effects) > 0 {
+					got = listed
+				}
+				if got != c.want {
+					t.Errorf("got %q, want %q: %+v", got, c.want, result)
+				}
+			})
+		})
+	}
+}
