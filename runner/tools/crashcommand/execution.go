@@ -40,7 +40,7 @@ type execution struct {
 	space  *workspace
 	point  Point                     // without a fault for an undisturbed run
 	models map[string]*durable.Model // nil unless the disk loses data
-	opened map[string]bool           // nil unless the paths are needed
+	opened map[string]int            // the number of calls before the first open of each path; nil unless the paths are needed
 	// ignoresFiles is set if the changes of files are only discarded.
 	ignoresFiles bool
 
@@ -91,11 +91,7 @@ func (x *execution) ending() string {
 // decide is the confine.Hook.
 func (x *execution) decide(a *filecall.Access) (decision seccomp.Decision) {
 	if x.opened != nil {
-		if path := a.Opened(); path != "" && a.Name == filecall.Truncate && !x.opened[path] {
-			name, _ := x.space.locate(path)
-			x.files.of(name).isEmptiedUnread = true
-		}
-		x.opened[a.Opened()] = true
+		x.noteOpen(a)
 	}
 	if x.isFrozen.Load() && a.Name != "" {
 		return seccomp.Decision{Hold: x.ended, Errno: unix.EIO}
@@ -123,6 +119,18 @@ func (x *execution) decide(a *filecall.Access) (decision seccomp.Decision) {
 	}
 	x.follow(a, decision.Errno != 0)
 	return decision
+}
+
+func (x *execution) noteOpen(a *filecall.Access) {
+	path := a.Opened()
+	if _, wasOpened := x.opened[path]; wasOpened || path == "" {
+		return
+	}
+	x.opened[path] = len(x.calls)
+	if a.Name == filecall.Truncate {
+		name, _ := x.space.locate(path)
+		x.files.of(name).isEmptiedUnread = true
+	}
 }
 
 // inject records a call, and applies the fault if its point has come.

@@ -1,7 +1,6 @@
 package crashcommand
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"path/filepath"
@@ -20,8 +19,9 @@ type fileSweep struct {
 
 	versions     *versions
 	moves        []move
-	baseline     *execution // the newest undisturbed run before the points
-	rerunEndings []syscall.WaitStatus
+	inputs       []input
+	baseline     *execution         // the newest undisturbed run before the points
+	secondEnding syscall.WaitStatus // of a run on the files of the baseline
 	hasConfirmed bool
 }
 
@@ -47,8 +47,10 @@ func (s *fileSweep) try(ctx context.Context, p *Point, l limits) (isReached bool
 	if err := s.inspect(ctx, p, x); err != nil {
 		return false, err
 	}
+	p.judge(s.versions, false)
+	needsRerun := s.report.Reruns || len(p.unsaved) > 0 && len(s.report.Servers) == 0
 	// A second run cannot change the verdict on a file that is empty or missing.
-	if p.judge(s.versions, false); s.report.Reruns && p.Verdict != metrics.Fail && !p.wasCutShort {
+	if needsRerun && p.Verdict != metrics.Fail && !p.wasCutShort {
 		if err := s.runAgain(ctx, p, x, l); err != nil {
 			return false, err
 		}
@@ -69,7 +71,8 @@ func (s *fileSweep) inspect(ctx context.Context, p *Point, x *execution) error {
 	}
 	if s.task.Check == "" {
 		p.lost = lostContent(s.space, s.versions, s.moves, changed, x.files)
-		p.doubt = cmp.Or(p.doubt, s.versions.gap(changed, s.moves))
+		p.unsaved = unsavedInputs(s.versions, s.inputs, changed)
+		p.wrongModes = wrongModes(s.space, s.versions, changed, p.claim() == allDone)
 	}
 	return s.checkAfter(ctx, p)
 }

@@ -135,33 +135,3 @@ func lostContent(w *workspace, v *versions, moves []move, c changes, log fileLog
 	}
 	return lost
 }
-
-// gap explains a state that may have lost data: a file is gone before a new one is complete. Only a check knows whether the new file
-// replaces it in another encoding, as with gzip. It returns "" for other states.
-func (v *versions) gap(c changes, moves []move) string {
-	present := map[workcopy.Content]bool{}
-	for _, content := range c {
-		present[content] = true
-	}
-	var removed []string
-	for name, fresh := range v.fresh {
-		if _, hasChanged := c[name]; !fresh.Exists && hasChanged {
-			removed = append(removed, name)
-		} else if !fresh.Exists { // it may be about to get a new name
-			present[v.old(name)] = true
-		}
-	}
-	isLost := func(content workcopy.Content) bool { return content.Size > 0 && !present[content] }
-	removed = slices.DeleteFunc(removed, func(name string) bool {
-		return !isLost(v.old(name)) || slices.ContainsFunc(moves, func(m move) bool { return m.from == name })
-	})
-	if len(removed) == 0 {
-		return ""
-	}
-	for _, name := range v.notNew(c) {
-		if !v.old(name).Exists && isLost(v.fresh[name]) && (!v.varies(name) || c[name].Size == 0) {
-			return fmt.Sprintf("%s is gone before %s is complete; only --check can judge whether that loses data", slices.Min(removed), name)
-		}
-	}
-	return ""
-}

@@ -56,8 +56,10 @@ type Point struct {
 	planned        candidate
 	states         []fileState
 	lost           map[string]string // the reasons, by the file that had the content
-	incomplete     []string          // new files
-	rerun          *rerun            // nil if the command has not run again
+	wrongModes     map[string]string // likewise
+	unsaved        []input
+	incomplete     []string // new files
+	rerun          *rerun   // nil if the command has not run again
 	stopped        []confine.Violation
 	refused        []string // the servers that only the runs of this point have missed
 	doubt          string   // why it cannot pass

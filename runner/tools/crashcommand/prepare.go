@@ -49,7 +49,9 @@ func (s *fileSweep) prepare(ctx context.Context) (_ []candidate, err error) {
 	if s.task.Check != "" {
 		err = s.tryCheck(ctx)
 	} else {
-		s.moves = findMoves(s.space, s.versions, s.unchangedInputs())
+		unchanged := s.unchangedInputs()
+		s.moves = findMoves(s.space, s.versions, unchanged)
+		s.inputs = findInputs(s.versions, b, unchanged)
 		err = s.learnRerun(ctx)
 	}
 	if err != nil {
@@ -75,7 +77,7 @@ func (s *fileSweep) runUndisturbed(ctx context.Context) (*execution, error) {
 		return nil, err
 	}
 	x := newExecution(s.space, Point{})
-	x.opened = map[string]bool{}
+	x.opened = map[string]int{}
 	if err := x.run(ctx, s.space.command, s.limits); err != nil {
 		return nil, err
 	}
@@ -94,6 +96,7 @@ func (s *fileSweep) runUndisturbed(ctx context.Context) (*execution, error) {
 	}
 	if err == nil {
 		s.versions.addUndisturbed(changed, x.files)
+		s.versions.addModes(s.space, changed, x.files)
 	}
 	return x, err
 }
@@ -104,7 +107,7 @@ func (s *fileSweep) requireUsualEnding(x *execution) error {
 
 // tryCheck follows an undisturbed run.
 func (s *fileSweep) tryCheck(ctx context.Context) error {
-	opened := map[string]bool{}
+	opened := map[string]int{}
 	x, err := s.runCheck(ctx, s.baseline.hasSucceeded(), opened)
 	if err != nil {
 		return err
@@ -129,10 +132,10 @@ func (s *fileSweep) tryCheck(ctx context.Context) error {
 
 // readOriginal returns a path of the user's project that a check has opened in place of its copy, if the command changes a file in that
 // folder. Python opens only __pycache__/app.pyc for app.py.
-func (s *fileSweep) readOriginal(opened map[string]bool) string {
+func (s *fileSweep) readOriginal(opened map[string]int) string {
 	for _, path := range slices.Sorted(maps.Keys(opened)) {
 		copied := s.space.current(path)
-		if copied == path || opened[copied] {
+		if _, hasOpenedCopy := opened[copied]; hasOpenedCopy {
 			continue
 		}
 		for name := range s.versions.fresh {

@@ -147,7 +147,7 @@ func (r *Report) conclude() {
 }
 
 func (r *Report) rule() string {
-	rule := "each file must be old, new or saved atomically, no content may get lost, and success means complete output"
+	rule := "each file must be old, new or saved atomically, no content may get lost, modes must be right, and success means complete output"
 	switch {
 	case r.Check != "":
 		rule = "the check must pass: " + r.Check

@@ -8,7 +8,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"syscall"
 
 	"chaosctl/cluster/hook/filecall"
 )
@@ -20,6 +19,7 @@ type rerun struct {
 
 	before      changes
 	states      []fileState
+	wrongModes  map[string]string
 	hadProgress bool // the first run had finished some file, so the second may rightly leave another result
 }
 
@@ -39,10 +39,15 @@ func (s *fileSweep) learnRerun(ctx context.Context) error {
 		return nil
 	}
 	s.tolerated = withNew(s.tolerated, x.Refused...)
-	s.rerunEndings = []syscall.WaitStatus{s.baseline.Status, x.Status}
+	s.secondEnding = x.Status
 	s.report.Reruns = true
 	var err error
 	s.versions.twice, err = s.space.judgedChanges()
+	for name := range s.versions.modes {
+		if mode, isFile := modeAt(s.space.currentPath(name)); isFile {
+			s.versions.modes[name] = withNew(s.versions.modes[name], mode)
+		}
+	}
 	return err
 }
 
@@ -65,12 +70,13 @@ func (s *fileSweep) runAgain(ctx context.Context, p *Point, first *execution, l 
 		return err
 	}
 	r.hasHung = x.hasHung
-	r.hasFailed = x.hasHung || !slices.Contains(s.rerunEndings, x.Status)
+	r.hasFailed = x.hasHung || x.Status != s.baseline.Status && x.Status != s.secondEnding
 	if maps.Equal(r.before, after) {
 		r.lock = namedLock(leftovers, x.Output)
 	}
 	if s.task.Check == "" {
 		r.states = statesOf(s.space, s.versions, after, x.files)
+		r.wrongModes = wrongModes(s.space, s.versions, after, true)
 	}
 	for name, content := range r.before {
 		fresh, isResult := s.versions.fresh[name]

@@ -189,7 +189,7 @@ func (s *sweep) require(x *execution, hasEndedWell bool, problem string) error {
 	return fmt.Errorf("%s (%s)", problem, x.ending())
 }
 
-func (s *sweep) runCheck(ctx context.Context, hasSucceeded bool, opened map[string]bool) (*execution, error) {
+func (s *sweep) runCheck(ctx context.Context, hasSucceeded bool, opened map[string]int) (*execution, error) {
 	if s.space.gateway != nil {
 		defer s.space.gateway.open(nil).close(ctx)
 	}

@@ -28,6 +28,7 @@ const (
 	failedRerun = "the next run fails"
 	damagedFile = "damaged file"
 	lostFile    = "lost content"
+	wrongMode   = "wrong mode"
 	spoiledFile = "wrong after the next run"
 )
 
@@ -56,8 +57,11 @@ func (p *Point) judge(v *versions, isConfirmed bool) {
 	} else {
 		j.applyCheck()
 	}
-	if len(j.problems) == 0 && p.rerun != nil {
+	if len(j.problems) == 0 && p.rerun != nil && v.twice != nil {
 		j.applyRerun(p.rerun)
+	}
+	if len(j.problems) == 0 {
+		j.applyInputs()
 	}
 	p.decide(j.problems, j.doubt)
 	if p.Verdict == metrics.Fail && p.wasCutShort {
@@ -130,9 +134,15 @@ func (j *judgement) applyRule() {
 			j.addDamage(f, d)
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(p.lost)) {
-		if !slices.ContainsFunc(p.Damage, func(d Damage) bool { return d.File == name }) {
-			j.problems = append(j.problems, fileProblem(lostFile, name, p.lost[name]))
+	j.addProblems(lostFile, "", p.lost)
+	j.addProblems(wrongMode, "", p.wrongModes)
+}
+
+// addProblems takes reasons by file. It leaves out the files whose content is damaged anyway.
+func (j *judgement) addProblems(kind, opening string, reasons map[string]string) {
+	for _, name := range slices.Sorted(maps.Keys(reasons)) {
+		if !slices.ContainsFunc(j.point.Damage, func(d Damage) bool { return d.File == name }) {
+			j.problems = append(j.problems, fileProblem(kind, name, opening+reasons[name]))
 		}
 	}
 }
@@ -188,7 +198,7 @@ func (j *judgement) applyRerun(r *rerun) {
 	p := j.point
 	spoiled := r.spoiled(j.versions)
 	switch {
-	case !r.hasFailed && len(spoiled) == 0:
+	case !r.hasFailed && len(spoiled)+len(r.wrongModes) == 0:
 		return
 	case r.lock != "":
 		p.Notes = append(p.Notes, "a fault can leave the lock "+r.lock+"; the next run names it, and changes nothing")
@@ -208,6 +218,9 @@ func (j *judgement) applyRerun(r *rerun) {
 			j.problems = append(j.problems, fileProblem(spoiledFile, f.name, reason))
 		}
 	}
+	if len(j.problems) == 0 {
+		j.addProblems(wrongMode, "after the next run, ", r.wrongModes)
+	}
 }
 
 func lastLine(output []string) string {
@@ -225,7 +238,13 @@ func (p *Point) restsOnStableContent(v *versions) bool {
 		return false
 	}
 	isSuspect := func(f fileState) bool { return v.mayVary(f) && v.grade(f, p.claim()) == damaged }
-	return slices.ContainsFunc(p.states, isSuspect) || p.rerun != nil && slices.ContainsFunc(p.rerun.spoiled(v), v.mayVary)
+	if slices.ContainsFunc(p.states, isSuspect) {
+		return true
+	}
+	isUnfinished := func(in input) bool {
+		return slices.ContainsFunc(in.unfinished(v, p.rerun), func(f fileState) bool { return v.mayVary(f) || !f.old.Exists })
+	}
+	return p.rerun != nil && (slices.ContainsFunc(p.rerun.spoiled(v), v.mayVary) || slices.ContainsFunc(p.unsaved, isUnfinished))
 }
 
 func stoppedReason(all []confine.Violation) string {

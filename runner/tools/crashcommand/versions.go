@@ -1,6 +1,7 @@
 package crashcommand
 
 import (
+	"io/fs"
 	"maps"
 	"slices"
 
@@ -17,12 +18,14 @@ type versions struct {
 
 	finals   map[string][]workcopy.Content // of all undisturbed runs, without repetitions
 	saved    map[string][]workcopy.Content // on their way
+	modes    map[string][]fs.FileMode      // at their end
 	sporadic map[string]bool               // the new files that only some runs create
 }
 
 func newVersions(old func(string) workcopy.Content) *versions {
 	return &versions{
 		old: old, finals: map[string][]workcopy.Content{}, saved: map[string][]workcopy.Content{}, sporadic: map[string]bool{},
+		modes: map[string][]fs.FileMode{},
 	}
 }
 

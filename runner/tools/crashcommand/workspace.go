@@ -140,12 +140,16 @@ func (w *workspace) hasOld(name string) bool {
 // judgedChanges leaves out the caches within the project. Only a second run judges them.
 func (w *workspace) judgedChanges() (changes, error) {
 	isCache := map[string]bool{}
-	byPath, err := w.changes(func(path string) bool { return w.roleOf(path) == judged && !w.isInCache(filepath.Dir(path), isCache) })
+	byPath, err := w.changes(func(path string) bool { return w.isJudged(path, isCache) })
 	byName := changes{}
 	for path, content := range byPath {
 		byName[w.nameOf(path)] = content
 	}
 	return byName, err
+}
+
+func (w *workspace) isJudged(path string, isCache map[string]bool) bool {
+	return w.roleOf(path) == judged && !w.isInCache(filepath.Dir(path), isCache)
 }
 
 // isInCache goes by the tag of https://bford.info/cachedir, as in Cargo's target. Virtual environments have it too, but are no caches.

@@ -76,7 +76,7 @@ func newHome(t *testing.T, staysRoot bool, setup string) home {
 }
 
 func (h home) shell(script string) *exec.Cmd {
-	cmd := exec.Command("sh", "-c", script)
+	cmd := exec.Command("sh", "-c", "umask 022\n"+script)
 	cmd.Dir = h.dir
 	cmd.Env = []string{"PATH=" + bin + ":/usr/bin:/bin", "HOME=" + h.dir, "TMPDIR=" + h.dir + "/tmp"}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: h.user}

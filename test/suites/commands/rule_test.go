@@ -14,6 +14,8 @@ func TestRule(t *testing.T) {
 	const (
 		kill    = "--fault kill"
 		letters = "seq -f 'letter %g' 20 >inbox; echo earlier >archive"
+		amounts = "seq 3 >a.in; echo 0 >sum"
+		add     = `n=$(cat sum $f | awk '{ n += $1 } END { print n }'); `
 	)
 	for _, c := range []struct {
 		name, setup, arguments string
@@ -36,6 +38,22 @@ func TestRule(t *testing.T) {
 		{"lines in two files", letters, kill + sh(save+"cat archive inbox | save archive && : | save inbox"), pass, ""},
 		{"lines of a template", "cp settings template; echo x >b", kill + sh(save+"echo new | save settings && save b <template"), pass, ""},
 		{"journal", "", kill + sh("cp settings settings-journal && printf n 1<>settings && printf new 1<>settings && rm settings-journal"), inconclusive, "journal beside it"},
+
+		{"input removed first", amounts, kill + sh(save+"set -e; f=a.in; test -e $f; "+add+"rm $f; echo $n | save sum"), fail, "a.in is gone before sum is saved"},
+		{"input removed last", amounts, sh(save + "set -e; f=a.in; test -e $f; " + add + "echo $n | save sum || exit; rm $f"), pass, ""},
+		{"input emptied first", amounts, kill + sh(save+"f=a.in; test -s $f || exit; "+add+": >$f; echo $n | save sum"), fail, "lost content: a.in"},
+		{"input renamed and removed first", amounts, kill + sh(save+"f=taken; mv a.in $f || exit; "+add+"rm $f; echo $n | save sum"), fail, "lost content: a.in"},
+		{"second input removed first", amounts + "; seq 4 >b.in", kill + sh(save+"for f in $(ls *.in); do "+add+"rm $f; echo $n | save sum; done"), fail, "lost content: a.in"},
+		{"stale file that is read and removed", "echo 99999 >pid", kill + sh("cat pid; rm -f pid; "+careful), pass, ""},
+		{"deletion before a save", "echo x >junk", kill + sh("rm junk && "+careful), pass, ""},
+		{"deletion by content, with a log", "echo expired >a; echo x >clean.log", kill + sh("grep expired a && rm a && echo a >>clean.log"), pass, ""},
+
+		{"key renamed before its chmod", "", kill + sh(save+"echo secret | save key && chmod 600 key"), fail, "key has the mode 644 in place of 600"},
+		{"key renamed after its chmod", "", sh("echo secret >tmp && chmod 600 tmp && sync tmp && mv tmp key && sync ."), pass, ""},
+		{"private temporary file renamed too early", "", kill + sh("t=$(mktemp -p .); echo new >$t; mv $t settings; chmod 644 settings"), fail, "wrong mode: settings"},
+		{"script that is not executable yet", "", kill + sh(save+"echo true | save run && chmod +x run"), pass, ""},
+		{"script that never gets executable", "", kill + sh(save+"test -e run || { echo true | save run && chmod +x run; }"), fail, "after the next run, run has the mode 644"},
+		{"mode that is widened for a while", "echo x >key; chmod 600 key", kill + sh("chmod 644 key; "+careful+"; chmod 600 key"), fail, "wrong mode: key"},
 
 		{"leftover that stops the next run", "", kill + sh("mkdir stage && echo new >stage/x && mv stage/x settings && rmdir stage"), fail, "the next run fails"},
 		{"leftover that spoils the next run", "", kill + sh("echo new >>tmp && mv tmp settings"), fail, "after the next run, settings has 8 bytes"},

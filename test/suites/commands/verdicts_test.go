@@ -31,7 +31,7 @@ func TestVerdicts(t *testing.T) {
 		{"no sync of the folder", "", keepsSuccess + sh("echo new >tmp && sync tmp && mv tmp settings"), fail, "reported success"},
 		{"backup first", "", sh("mv settings backup && " + careful), fail, "backup has the old content"},
 		{"removal and rename", "mkdir d; echo x >d/x", sh("rm -r d && mv settings moved"), pass, ""},
-		{"removal before the successor is safe", "", "-- gzip settings", inconclusive, "settings is gone before settings.gz"},
+		{"removal before the successor is safe", "", "-- gzip settings", fail, "settings is gone before settings.gz"},
 		{"removal after that", "", "-- gzip --synchronous settings", pass, ""},
 		{"varying file in place", "", sh("date +%N >settings"), fail, "settings is empty"},
 		{"hard links", "ln settings twin", "--check 'cmp settings twin'" + sh("echo new >settings"), pass, ""},
