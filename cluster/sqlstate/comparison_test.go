@@ -94,3 +94,14 @@ func TestVaryingNamesOnlyGeneratedColumnsWithNewValues(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestCounterHandsOutIDsOnlyIfKeysFollowIt(t *testing.T) {
+	counter := Counter{Column: Object{Kind: KindColumn, Table: "counter", Name: "n"}}
+	usual := stateOf("counter n$ | 2", "invoice id$ total$ | 1 5")
+	for skipped, want := range map[string]bool{"| 1001 5": true, "| 1 1005": false, "": false, "| 1001 5 | 1002 5": false} {
+		comparison := NewComparison(stateOf(), func(Object) bool { return false })
+		if got := comparison.HandsOutIDs(counter, usual, stateOf("counter n$ | 1002", "invoice id$ total$ "+skipped)); got != want {
+			t.Errorf("with the invoices %q, the counter hands out ids: %v", skipped, got)
+		}
+	}
+}

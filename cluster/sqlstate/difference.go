@@ -11,6 +11,10 @@ type Difference struct {
 	Object
 	IsOfData bool
 	Text     string // completes the name of the object, as in "is missing"
+
+	// Of data:
+	LacksRows bool
+	Columns   []Object // that differ, if the number of rows does not
 }
 
 func (d Difference) String() string { return d.Object.String() + " " + d.Text }
@@ -22,8 +26,8 @@ func (c *Comparison) Differences(want, got *State) []Difference {
 		if got.Tables[name] == nil || !c.comparesRows(name) {
 			continue
 		}
-		if text := c.compareRows(name, table, got.Tables[name]); text != "" {
-			ofData = append(ofData, Difference{Object: name, IsOfData: true, Text: text})
+		if d := c.compareRows(name, table, got.Tables[name]); d.Text != "" {
+			ofData = append(ofData, d)
 		}
 	}
 	return slices.Concat(sorted(c.schemaDifferences(want, got)), sorted(ofData))
@@ -56,10 +60,12 @@ func (c *Comparison) schemaDifferences(want, got *State) (all []Difference) {
 	return all
 }
 
-// compareRows returns "" if two tables have the same rows.
-func (c *Comparison) compareRows(table Object, want, got *Table) string {
+// compareRows returns no text if two tables have the same rows.
+func (c *Comparison) compareRows(table Object, want, got *Table) Difference {
+	d := Difference{Object: table, IsOfData: true, LacksRows: got.Rows < want.Rows}
 	if want.Rows != got.Rows {
-		return fmt.Sprintf("has %s in place of %d", countRows(got.Rows), want.Rows)
+		d.Text = fmt.Sprintf("has %s in place of %d", countRows(got.Rows), want.Rows)
+		return d
 	}
 	pairs := slices.DeleteFunc(pairColumns(table, want, got), func(p columnPair) bool { return c.precisionOf(p) == leftOut })
 	none := make(rowHashes, want.Rows)
@@ -73,16 +79,17 @@ func (c *Comparison) compareRows(table Object, want, got *Table) string {
 		gotRows = gotRows.with(found)
 		if none.with(wanted).sum() != none.with(found).sum() {
 			columns = append(columns, pair.name.Name+c.trend(pair))
+			d.Columns = append(d.Columns, pair.name)
 		}
 	}
 	if wantRows.sum() == gotRows.sum() {
-		return ""
+		return d
 	}
-	text := "differs in " + countRows(countMissing(wantRows, gotRows))
+	d.Text = "differs in " + countRows(countMissing(wantRows, gotRows))
 	if len(columns) > 0 {
-		text += ": " + strings.Join(columns, ", ")
+		d.Text += ": " + strings.Join(columns, ", ")
 	}
-	return text
+	return d
 }
 
 // trend says in which direction an amount differs.

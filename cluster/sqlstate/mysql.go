@@ -85,43 +85,20 @@ const mysqlColumns = `SELECT t.table_schema, t.table_name, ` + mysqlQuoted + `, 
 		SELECT table_schema, table_name FROM information_schema.tables
 		WHERE table_schema` + mysqlOwn + `AND table_type IN ('BASE TABLE', 'SYSTEM VERSIONED'))`
 
-func mysqlSchema() []string {
-	return []string{
-		`SELECT schema_name, 'database', '', schema_name, default_collation_name FROM information_schema.schemata WHERE schema_name` + mysqlOwn,
-		`SELECT table_schema, 'table', table_name, '', concat_ws(' ', table_type, engine, table_collation, create_options, table_comment)
-			FROM information_schema.tables WHERE table_type <> 'VIEW' AND table_schema` + mysqlOwn,
-		`SELECT table_schema, 'view', table_name, '', concat_ws(' ', view_definition, security_type, check_option)
-			FROM information_schema.views WHERE table_schema` + mysqlOwn,
-		`SELECT table_schema, 'column', table_name, column_name,
-			concat_ws(' ', column_type, is_nullable, column_default, extra, collation_name, generation_expression, column_comment)
-			FROM information_schema.columns WHERE table_schema` + mysqlOwn,
-		`SELECT table_schema, 'index', table_name, index_name, concat_ws(' ', non_unique, seq_in_index, column_name, sub_part, index_type)
-			FROM information_schema.statistics WHERE table_schema` + mysqlOwn,
-		`SELECT table_schema, 'constraint', table_name, constraint_name, constraint_type
-			FROM information_schema.table_constraints WHERE constraint_type IN ('FOREIGN KEY', 'CHECK') AND table_schema` + mysqlOwn,
-		`SELECT constraint_schema, 'constraint', table_name, constraint_name, concat_ws(' ', referenced_table_name, update_rule, delete_rule)
-			FROM information_schema.referential_constraints WHERE constraint_schema` + mysqlOwn,
-		`SELECT trigger_schema, 'trigger', event_object_table, trigger_name, concat_ws(' ', action_timing, event_manipulation, action_statement)
-			FROM information_schema.triggers WHERE trigger_schema` + mysqlOwn,
-		`SELECT routine_schema, 'function', '', routine_name, routine_definition FROM information_schema.routines WHERE routine_schema` + mysqlOwn,
-		`SELECT event_schema, 'event', '', event_name, event_definition FROM information_schema.events WHERE event_schema` + mysqlOwn,
-		`SELECT '', 'user', '', grantee, privilege_type FROM information_schema.user_privileges`,
-		`SELECT '', 'user', '', grantee, concat_ws(' ', privilege_type, table_schema) FROM information_schema.schema_privileges`,
-		`SELECT '', 'user', '', grantee, concat_ws(' ', privilege_type, table_schema, table_name) FROM information_schema.table_privileges`,
-	}
-}
-
 func mysqlDialect() dialect {
 	return dialect{
 		connect: connectToMySQL,
 		quote:   func(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" },
+		text:    escapedString,
 
-		begin:   "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; START TRANSACTION WITH CONSISTENT SNAPSHOT, READ ONLY",
-		columns: mysqlColumns,
-		schema:  mysqlSchema(),
+		begin:     "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; START TRANSACTION WITH CONSISTENT SNAPSHOT, READ ONLY",
+		columns:   mysqlColumns,
+		schema:    mysqlSchema(),
+		readShown: readShown,
 		unprotected: `SELECT count(*) FROM information_schema.tables JOIN information_schema.engines USING (engine)
 			WHERE transactions <> 'YES' AND table_type = 'BASE TABLE' AND table_schema` + mysqlOwn,
-		size: "SELECT sum(data_length + index_length) FROM information_schema.tables WHERE table_schema" + mysqlOwn,
+		writes: mysqlWrites,
+		size:   "SELECT sum(data_length + index_length) FROM information_schema.tables WHERE table_schema" + mysqlOwn,
 		sessions: `SELECT count(*) FROM information_schema.processlist
 			WHERE id <> connection_id() AND command <> 'Daemon' AND user <> 'system user'`,
 		// MySQL shows no counter for a table that has never had a row.

@@ -22,6 +22,9 @@ type connection interface {
 type dialect struct {
 	connect func(ctx context.Context, s Server, database string) (connection, error)
 	quote   func(name string) string
+	text    func(value string) string // makes a literal
+	// readShown adds the definitions that need a statement each. It may be nil.
+	readShown func(ctx context.Context, s session, schema map[Object]Cell) error
 
 	databases string // the names with which to connect; empty if one connection sees all
 	begin     string // a transaction with one snapshot
@@ -31,6 +34,7 @@ type dialect struct {
 	schema   []string
 	size     string // in bytes
 	sessions string // the number of other clients
+	writes   string // the names and values of counters that only writes change
 	// sequences gives the name of each sequence, and a statement that makes it skip {gap} values.
 	sequences string
 	// unprotected counts the tables whose engine has no transactions. It is empty if there is no such engine.
@@ -133,16 +137,27 @@ type session struct {
 	connection
 	dialect
 	node int
+
+	server   Server
+	database string // empty for the first one
 }
 
-func withSession(ctx context.Context, server Server, database string, use func(session) error) error {
+func openSession(ctx context.Context, server Server, database string) (session, error) {
 	d := dialectOf(server.Engine)
 	c, err := d.connect(ctx, server, database)
 	if err != nil {
-		return fmt.Errorf("connect to the database as %s: %w", server.User, err)
+		return session{}, fmt.Errorf("connect to the database as %s: %w", server.User, err)
 	}
-	defer c.close()
-	return use(session{connection: c, dialect: d, node: server.Node})
+	return session{connection: c, dialect: d, node: server.Node, server: server, database: database}, nil
+}
+
+func withSession(ctx context.Context, server Server, database string, use func(session) error) error {
+	s, err := openSession(ctx, server, database)
+	if err != nil {
+		return err
+	}
+	defer s.close()
+	return use(s)
 }
 
 // eachDatabase opens the sessions that together see all data.
@@ -212,18 +227,22 @@ func (d dialect) selectRows(t *Table, limit int) string {
 	return fmt.Sprintf("SELECT %s FROM %s LIMIT %d", strings.Join(names, ", "), t.quoted, limit)
 }
 
-// readSchema adds up the definitions of objects with one name, such as the columns of an index in MySQL.
+// readSchema adds up the definitions of objects with one name, such as the memberships of a role.
 func (s session) readSchema(ctx context.Context, schema map[Object]Cell) error {
 	for _, text := range s.schema {
-		err := s.query(ctx, text, func(row [][]byte) {
-			name := Object{Node: s.node, Database: string(row[0]), Kind: string(row[1]), Table: string(row[2]), Name: string(row[3])}
-			schema[name] += cellOf(row[4])
-		})
+		err := s.query(ctx, text, func(row [][]byte) { schema[s.objectOf(row)] += cellOf(row[4]) })
 		if err != nil {
 			return fmt.Errorf("read the schema: %w", err)
 		}
 	}
-	return nil
+	if s.readShown == nil {
+		return nil
+	}
+	return s.readShown(ctx, s, schema)
+}
+
+func (s session) objectOf(row [][]byte) Object {
+	return Object{Node: s.node, Database: string(row[0]), Kind: string(row[1]), Table: string(row[2]), Name: string(row[3])}
 }
 
 // CountSessions returns the number of other clients of some servers.

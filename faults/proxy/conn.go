@@ -63,7 +63,7 @@ func (c *conn) relay(ctx context.Context) {
 		return
 	}
 	makeTransparent(server)
-	c.responses = &responseReader{server: server, tracker: c.tracker, buffer: make([]byte, bufferSize)}
+	c.responses = &responseReader{conn: c, server: server, buffer: make([]byte, bufferSize)}
 	c.proxy.mu.Lock()
 	c.server = server
 	if c.isReset {
@@ -141,9 +141,9 @@ func (c *conn) receiveRequests() {
 		next := c.tracker.fromClient(data, c.openHits.Load() > 0)
 		lastSent = next.arrived
 		c.proxy.record(c, next)
-		if observe := c.proxy.Observer; observe != nil {
+		if observer := c.proxy.Observer; observer != nil {
 			for _, m := range next.marks {
-				observe(c.link, c.number, &m.Request)
+				observer.Request(c.link, c.number, &m.Request)
 			}
 		}
 		c.requests.push(next)

@@ -17,8 +17,12 @@ type Link struct{ From, To int }
 // Dial connects to the node at the other end of a link.
 type Dial func(context.Context) (*net.TCPConn, error)
 
-// Observer gets each request before any stage does, and delays it until it returns. The number tells connections apart.
-type Observer func(link Link, connection int, q *protocol.Request)
+// Observer sees requests and responses before any stage does, and delays each until it returns. The number tells connections apart.
+type Observer interface {
+	Request(link Link, connection int, q *protocol.Request)
+	// Response gets the ID of a request whose response is complete.
+	Response(connection, id int)
+}
 
 // Proxy relays connections, unchanged unless it has a Fault or a Rule. Its zero value is ready for use.
 type Proxy struct {

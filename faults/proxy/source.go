@@ -104,7 +104,7 @@ func (q *requestQueue) nextUnless(stop <-chan struct{}) (next chunk, ok bool) {
 type responseReader struct {
 	backlog
 	server  *net.TCPConn
-	tracker *requestTracker
+	conn    *conn
 	buffer  []byte     // of next; valid until the backlog is empty
 	spare   []byte     // of ahead
 	pending chan chunk // of a read that ahead has begun; nil for none
@@ -148,7 +148,12 @@ func (r *responseReader) decode(raw chunk) chunk {
 	if raw.end != nil {
 		return raw
 	}
-	next := r.tracker.fromServer(raw.data)
-	r.tracker.settleHits(next.settled)
+	next := r.conn.tracker.fromServer(raw.data)
+	r.conn.tracker.settleHits(next.settled)
+	for _, part := range next.parts {
+		if observer := r.conn.proxy.Observer; observer != nil && part.IsComplete {
+			observer.Response(r.conn.number, part.ID)
+		}
+	}
 	return next
 }

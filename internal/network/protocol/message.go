@@ -11,9 +11,12 @@ type Request struct {
 	Offset      int    // where it begins in the data, or 0 if it began in earlier data
 	IsHandshake bool   // it sets the connection up
 	IsRead      bool   // it evidently changes nothing; a guess that is only good for priorities and time limits
-	MayCommit   bool   // in SQL: it ends a transaction that has written, or may write outside one
+	MayCommit   bool   // in SQL: it may commit the writes of its transaction, or its own, if there are any
 	IsOneWay    bool   // the server does not respond to it
 	Stream      uint32 // 0 unless the connection carries independent requests, each of which the client can cancel
+
+	// IsConcurrent is set if PostgreSQL commits it in several steps, as it does CREATE INDEX CONCURRENTLY.
+	IsConcurrent bool
 
 	// These may hold values and credentials, so they must not be stored:
 	Line    RequestLine // zero unless it is HTTP/1

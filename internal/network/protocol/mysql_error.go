@@ -36,6 +36,8 @@ func (d *mysqlDecoder) offerErrors(c *cursor, s statement) {
 	})
 	if reason := d.hindrance(risk); reason != "" {
 		offer.withhold(risk.errors, reason)
+	} else {
+		offer.ifWriting = risk.ifWriting
 	}
 	if d.client.payload[0] != mysqlQuery {
 		d.errors.hasLongData = false

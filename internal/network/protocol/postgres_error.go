@@ -11,6 +11,7 @@ const postgresHeaderSize = 5
 // offerErrors follows the report of a Query or an Execute. It gets the state before that message.
 func (d *postgresDecoder) offerErrors(c *cursor, risk sqlRisk, before sqlState) {
 	offer := c.offerErrors(risk.errors, risk.substitutePostgres)
+	offer.ifWriting = risk.ifWriting
 	offer.start = offer.end - postgresHeaderSize - d.client.taken // Parse and Bind stay, because the client may use them again
 	switch {
 	case before.hasWritten:

@@ -54,8 +54,9 @@ type errorOffer struct {
 	substitute func(e ErrorSet, message []byte) (standIn []byte, edit responseEdit)
 	start, end int // of the message in the data; start is negative if it began in earlier data
 
-	withheld ErrorSet // errors that the same request could get in another form or state
-	reason   string   // for withheld
+	ifWriting ErrorSet // see Request.AssumeWrite
+	withheld  ErrorSet // errors that the same request could get in another form or state
+	reason    string   // for withheld
 }
 
 // offerErrors lets the request that was just reported get some errors.
@@ -82,6 +83,16 @@ func (r *Request) possibleErrors() ErrorSet {
 	}
 	return r.offer.errors
 }
+
+// AssumeWrite lets a query get an error if only the server knows that it writes, as with "SELECT count(pay(1))".
+func (r *Request) AssumeWrite() {
+	if r.offer != nil && r.offer.errors == 0 {
+		r.offer.errors = r.offer.ifWriting
+	}
+}
+
+// CanFail reports whether the request can get an error, at least if it arrives in one piece.
+func (r *Request) CanFail() bool { return r.possibleErrors() != 0 }
 
 // CanGet reports whether Conversation.Substitute can give the request an error.
 func (r *Request) CanGet(e ServerError) bool {

@@ -69,6 +69,19 @@ func TestRequestsGetOnlyPossibleErrors(t *testing.T) {
 	}
 }
 
+func TestHiddenWriteCanGetADeadlock(t *testing.T) {
+	for _, steps := range [][]step{postgresQuery("SELECT count(pay(1))"), mysqlQuery("SELECT pay(1)")} {
+		_, r, _ := follow(steps)
+		if r.CanFail() {
+			t.Errorf("%s can fail without evidence of a write", r.Name)
+		}
+		r.AssumeWrite()
+		if !r.CanGet("deadlock") {
+			t.Errorf("%s can get no deadlock although it writes", r.Name)
+		}
+	}
+}
+
 // substitution is the way of an error through a conversation.
 type substitution struct {
 	steps    []step

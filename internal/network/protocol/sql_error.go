@@ -7,6 +7,9 @@ type sqlRisk struct {
 	errors  ErrorSet
 	command string // as PostgreSQL calls a write or a locking read, such as "SELECT FOR UPDATE"
 	offset  int    // of the statement in its query
+
+	ifWriting    ErrorSet // see Request.AssumeWrite
+	isConcurrent bool     // see Request
 }
 
 // riskOf takes a statement, and a lexer at its start. It gives an error only to the statements that evidently can get it.
@@ -16,7 +19,11 @@ func riskOf(s statement, l sqlLexer) sqlRisk {
 	case "INSERT", "UPDATE", "DELETE", "REPLACE", "MERGE":
 		return sqlRisk{errors: deadlock | timeout | readOnly, command: verb}
 	case "SELECT":
-		return riskOfSelect(s, l)
+		risk := riskOfSelect(s, l)
+		risk.ifWriting = deadlock
+		return risk
+	case "CREATE", "DROP", "ALTER", "REINDEX":
+		return sqlRisk{isConcurrent: !l.isMySQL && l.skipThrough("CONCURRENTLY").kind != sqlEnd}
 	case "CALL":
 		if !l.isMySQL { // a procedure of MySQL may handle the error
 			return sqlRisk{errors: timeout}

@@ -36,8 +36,6 @@ type statement struct {
 	takesRows  bool // from the client, as COPY FROM does
 	isBoundary bool // it begins or aborts a transaction
 	mayCommit  bool // see Request
-	// hidesWrite is set if it may write although its name and effect are those of a read, as for SELECT INTO.
-	hidesWrite bool
 
 	sources    []string // see Request
 	risk       sqlRisk
@@ -49,6 +47,7 @@ func (s statement) request() Request {
 	return Request{
 		Name: s.name, IsHandshake: s.effect == setsUp, IsRead: s.effect == controls || s.effect == reads,
 		MayCommit: s.mayCommit, Cancels: s.cancels, Sources: s.sources, sent: s.sent, obstacle: s.obstacle,
+		IsConcurrent: s.risk.isConcurrent,
 	}
 }
 
@@ -125,7 +124,6 @@ type sqlSession struct {
 	state    sqlState
 
 	isInTransaction bool // a write waits for a COMMIT
-	hasHiddenWrite  bool // in that transaction
 }
 
 func (s *sqlSession) lexer(query string) sqlLexer {
@@ -144,7 +142,6 @@ func (s *sqlSession) runQuery(query string) statement {
 	l := s.lexer(query)
 	l.nextStatement()
 	chosen := s.run(s.parseNext(&l))
-	chosen.mayCommit = chosen.mayCommit || s.dialect.hasCodeInComment(query)
 	for l.nextStatement() {
 		next := s.run(s.parseNext(&l))
 		mayCommit := chosen.mayCommit || next.mayCommit
@@ -192,7 +189,6 @@ func parseWithValues(l *sqlLexer) statement {
 	s := parseStatement(l)
 	s.risk = riskOf(s, start)
 	s.sources = sourcesOf(start)
-	s.hidesWrite = s.hidesWrite || hidesWrite(s, start)
 	if strings.Contains(s.name, "*") {
 		start.keepsValues = true
 		sent := parseStatement(&start).name

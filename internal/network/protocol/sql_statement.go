@@ -30,7 +30,8 @@ func parseStatement(l *sqlLexer) statement {
 		if l.token.is("LOCAL", "TRANSACTION", "CONSTRAINTS") {
 			return statement{name: verb + keywordSuffix(l.token), effect: controls}
 		}
-		return statement{name: verb + keywordSuffix(l.skipThrough("NAMES", "AUTOCOMMIT")), effect: setsUp}
+		hasStatement := l.token.is("STATEMENT") // MariaDB runs any statement after its settings
+		return statement{name: verb + keywordSuffix(l.skipThrough("NAMES", "AUTOCOMMIT")), effect: setsUp, mayCommit: hasStatement}
 	case "LISTEN":
 		return statement{name: "LISTEN " + l.masked(l.next(), maskKey), effect: setsUp}
 	case "NOTIFY":
@@ -86,7 +87,7 @@ func parseBoundary(verb string, l *sqlLexer) statement {
 	case verb == "COMMIT", verb == "END":
 		return statement{name: "COMMIT", effect: commits}
 	case verb == "BEGIN", verb == "START":
-		return statement{name: "BEGIN", effect: controls, isBoundary: true}
+		return statement{name: "BEGIN", effect: controls, isBoundary: true, mayCommit: l.token.is("NOT")} // BEGIN NOT ATOMIC is a block
 	}
 	return statement{name: "ROLLBACK", effect: controls, isBoundary: true}
 }
@@ -143,7 +144,6 @@ type selectParts struct {
 	write      string // the main statement after a WITH
 	innerWrite string // the first one inside a WITH
 	hasEffect  bool
-	hasInto    bool
 }
 
 func parseSelect(l *sqlLexer) statement {
@@ -162,8 +162,6 @@ func parseSelect(l *sqlLexer) statement {
 			selectLists &^= 1 << depth
 			depth = max(0, depth-1)
 		case !token.isIdentifier():
-		case token.is("INTO") && isInList:
-			parts.hasInto = true
 		case token.is("SELECT"):
 			selectLists |= 1 << depth
 		case token.is("FROM") && isInList && !previous.is("DISTINCT"):
@@ -215,7 +213,7 @@ func (p *selectParts) statement() statement {
 	case p.hasEffect, p.function != "", p.lock != "":
 		return statement{name: name, effect: mayWrite}
 	}
-	return statement{name: name, effect: reads, hidesWrite: p.hasInto}
+	return statement{name: name, effect: reads}
 }
 
 // isPure reports whether a word before a parenthesis is a keyword, or a common function without an effect.

@@ -5,9 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"chaosctl/cluster/sqlstate"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/internal/stdlib/wait"
 )
 
@@ -31,10 +33,13 @@ func (d *databaseSweep) prepare(ctx context.Context) ([]candidate, error) {
 	}
 	d.comparison = sqlstate.NewComparison(start, d.isIgnored)
 	wait.Sleep(ctx, clockStep) // so that new times differ from those of the setup
-	if d.once, err = d.runUndisturbed(ctx); err != nil {
+	if d.once, err = d.runFirst(ctx); err != nil {
 		return nil, err
 	}
 	d.prepared = time.Now()
+	if d.untested, err = sqlstate.FindCounters(ctx, d.task.Cluster.Servers, start, d.once.state); err != nil {
+		return nil, fmt.Errorf("read the database: %w", err)
+	}
 	if err := d.findInstantCommits(ctx); err != nil {
 		return nil, err
 	}
@@ -55,15 +60,18 @@ func (d *databaseSweep) prepare(ctx context.Context) ([]candidate, error) {
 	if d.twice, err = d.runUndisturbed(ctx); err != nil {
 		return nil, err
 	}
-	if _, err := d.learnVariation(ctx, false); err != nil {
+	if _, err := d.learnVariation(ctx); err != nil {
 		return nil, err
 	}
-	if d.task.Check == "" && len(d.comparison.Differences(start, d.once.state)) == 0 {
+	work := d.comparison.Differences(start, d.once.state)
+	d.logs = findLogs(work, d.once)
+	isRebuild := slices.ContainsFunc(d.once.log.requests, func(r request) bool { return r.canBeCanceled }) // as REINDEX CONCURRENTLY is
+	if d.task.Check == "" && !isRebuild && len(work) == 0 {
 		d.report.Output = d.once.Output
 		return nil, errors.New("the command changes nothing in the database that can be compared; let setup fill in data for it to work on")
 	}
 	transactions := transactionsOf(d.once.log.requests)
-	d.report.Calls = len(d.once.log.requests)
+	d.report.Calls = len(slices.Concat(transactions...))
 	d.report.Commits = len(transactions)
 	return d.task.selected(listRequestPoints(transactions, d.task.Suspects)), nil
 }
@@ -95,7 +103,7 @@ func (d *databaseSweep) requireUsable(r *databaseRun) error {
 	case r.log.isOpaque:
 		return errors.New("the requests of the command cannot be read; turn off TLS and compression for the cluster")
 	case r.log.isFull:
-		return fmt.Errorf("a run makes more than %d requests that change the database: give the command less work", maxCalls)
+		return fmt.Errorf("a run makes more than %d requests: give the command less work", maxCalls)
 	case len(transactionsOf(r.log.requests)) == 0:
 		d.report.Output = r.Output
 		return errors.New("the command commits nothing in the cluster, so nothing was tested")
@@ -107,7 +115,7 @@ func (d *databaseSweep) requireUsable(r *databaseRun) error {
 //
 // It runs at least a second after that one, so that timestamps differ. Each sequence skips some values before the command uses it, as it
 // does after a rollback. So all values that derive from generated ids differ too, even without a foreign key.
-func (d *databaseSweep) learnVariation(ctx context.Context, runsTwice bool) (hasLearned bool, err error) {
+func (d *databaseSweep) learnVariation(ctx context.Context) (hasLearned bool, err error) {
 	wait.Sleep(ctx, clockStep-time.Since(d.prepared))
 	again, err := d.runWithGaps(ctx)
 	if err == nil && !again.hasSucceeded() && !d.needsItsIDs {
@@ -120,14 +128,38 @@ func (d *databaseSweep) learnVariation(ctx context.Context, runsTwice bool) (has
 	if err != nil {
 		return false, err
 	}
-	hasLearned = d.comparison.Learn(d.once.state, again.state)
-	if !runsTwice {
-		return hasLearned, nil
+	return d.comparison.Learn(d.once.state, again.state), nil
+}
+
+// findIDCounters tests the counters of the tables that a point has found wrong, and reports whether one hands out ids.
+func (d *databaseSweep) findIDCounters(ctx context.Context, p *Point) (hasFound bool, err error) {
+	isWrong := func(c sqlstate.Counter) bool {
+		return slices.ContainsFunc(p.Problems, func(problem Problem) bool { return problem.Table == c.Column.Table })
 	}
-	if again, err = d.runUndisturbed(ctx); err != nil {
-		return false, err
+	for _, c := range each.Filter(d.untested, isWrong) {
+		if err := d.rewind(ctx); err != nil {
+			return hasFound, err
+		}
+		d.hasRun = true
+		if c.Skip(ctx, d.task.Cluster.Servers, 0) != nil { // such as for a foreign key, which no table of ids has
+			continue
+		}
+		skipped, err := d.runUndisturbed(ctx)
+		if err != nil {
+			return hasFound, err
+		}
+		if !skipped.hasSucceeded() || !d.comparison.HandsOutIDs(c, d.once.state, skipped.state) {
+			continue
+		}
+		hasFound = true
+		d.idCounters = append(d.idCounters, c)
+		for _, r := range []*databaseRun{d.once, d.disturbed, cmp.Or(d.next, d.disturbed), skipped} {
+			r.state.Erase(d.idCounters)
+		}
+		d.comparison.Learn(d.once.state, skipped.state)
 	}
-	return d.comparison.Learn(d.twice.state, again.state) || hasLearned, nil
+	d.untested = slices.DeleteFunc(d.untested, isWrong)
+	return hasFound, nil
 }
 
 func (d *databaseSweep) runWithGaps(ctx context.Context) (*databaseRun, error) {
@@ -140,6 +172,9 @@ func (d *databaseSweep) runWithGaps(ctx context.Context) (*databaseRun, error) {
 		gaps := sqlstate.Gaps{Size: firstGap + d.gappedRuns}                       // one size alone would not change id % size
 		log.afterMigration = func() { _ = gaps.Make(ctx, d.task.Cluster.Servers) } // the columns of sequences are left out in any case
 		log.afterMigration()
+		for _, c := range d.idCounters {
+			_ = c.Skip(ctx, d.task.Cluster.Servers, gaps.Size) // it has worked in findIDCounters
+		}
 	}
 	return d.runCommand(ctx, Point{}, log, d.limits)
 }

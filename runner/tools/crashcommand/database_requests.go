@@ -5,100 +5,25 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
-	"sync/atomic"
 
-	"chaosctl/faults/proxy"
-	"chaosctl/internal/network/protocol"
 	"chaosctl/runner/crashplan"
 )
-
-// request is one that may change the database.
-type request struct {
-	address    Address // its name, and its count among the requests with that name
-	connection int
-	mayCommit  bool
-	canFail    bool // the proxy can give it a server error
-}
-
-// changesSchema errs on the side of true.
-func (r request) changesSchema() bool {
-	verb, _, _ := strings.Cut(r.address.Call, " ")
-	return !slices.Contains([]string{"SELECT", "INSERT", "UPDATE", "DELETE", "REPLACE", "MERGE", "COPY", "LOCK", "COMMIT", "BEGIN"}, verb)
-}
-
-// requestLog follows the requests of one run to the databases, and finds that of a point among them.
-type requestLog struct {
-	links  map[proxy.Link]bool
-	wanted Address // zero for an undisturbed run
-	found  atomic.Pointer[protocol.Request]
-	// afterMigration runs before the first request after a commit that may have changed the schema. It may be nil.
-	afterMigration func()
-
-	mu          sync.Mutex // guards the fields below until the run has ended
-	requests    []request
-	counts      map[string]int
-	isMigrating bool
-	hasMigrated bool
-	isOpaque    bool // a connection has no names, as with TLS
-	isFull      bool
-}
-
-// observe is the proxy.Observer.
-func (l *requestLog) observe(link proxy.Link, connection int, q *protocol.Request) {
-	if !l.links[link] {
-		return
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.hasMigrated && l.afterMigration != nil {
-		l.afterMigration()
-	}
-	l.hasMigrated = false
-	if q.Protocol != protocol.PostgreSQL && q.Protocol != protocol.MySQL {
-		l.isOpaque = true
-		return
-	}
-	changesNothing := q.IsRead || q.IsHandshake
-	if changesNothing && !q.MayCommit {
-		return
-	}
-	l.counts[q.Name]++
-	r := request{
-		address: Address{Call: q.Name, Nth: l.counts[q.Name]}, connection: connection, mayCommit: q.MayCommit, canFail: q.CanGet(protocol.AnyError),
-	}
-	if r.address == l.wanted {
-		l.found.Store(q)
-	}
-	l.isMigrating = l.isMigrating || r.changesSchema()
-	if r.mayCommit {
-		l.hasMigrated = l.isMigrating
-		l.isMigrating = false
-	}
-	if l.isFull = len(l.requests) == maxCalls; !l.isFull {
-		l.requests = append(l.requests, r)
-	}
-}
-
-// callsAround returns the requests near the wanted one, for people.
-func (l *requestLog) callsAround() (calls []Call) {
-	hit := slices.IndexFunc(l.requests, func(r request) bool { return r.address == l.wanted })
-	for i := max(0, hit-callsBefore); i < min(len(l.requests), hit+1+callsAfter); i++ {
-		calls = append(calls, Call{Name: l.requests[i].address.Call, IsHit: i == hit})
-	}
-	return calls
-}
 
 // transaction has the requests that one commit makes durable, which is the last of them.
 type transaction []request
 
-// transactionsOf returns them in the order of their commits.
+// transactionsOf returns them in the order of their commits, without those that only read.
 func transactionsOf(requests []request) (all []transaction) {
 	open := map[int]transaction{}
 	for _, r := range requests {
-		open[r.connection] = append(open[r.connection], r)
-		if r.mayCommit {
+		commits := r.mayCommit && (r.mayWrite || len(open[r.connection]) > 0)
+		if r.mayWrite || commits {
+			open[r.connection] = append(open[r.connection], r)
+		}
+		if commits {
 			all = append(all, open[r.connection])
+		}
+		if commits || r.address.Call == "ROLLBACK" {
 			delete(open, r.connection)
 		}
 	}
@@ -163,8 +88,9 @@ func listRequestPoints(transactions []transaction, suspects []Address) (points [
 func (t transaction) points() (points []candidate) {
 	add := func(name string, r request) {
 		for _, f := range crashplan.FaultsAt(crashplan.Client, crashplan.Call{Name: name}) {
-			if f.Kind != serverError || r.canFail {
-				points = append(points, candidate{fault: f.Kind, isAfter: f.IsAfter, address: &r.address})
+			if f.Kind != serverError || r.canFail || r.canBeCanceled {
+				isCancel := f.Kind == serverError && r.canBeCanceled
+				points = append(points, candidate{fault: f.Kind, isAfter: f.IsAfter, isCancel: isCancel, address: &r.address})
 			}
 		}
 	}

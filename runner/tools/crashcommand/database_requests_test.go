@@ -12,7 +12,7 @@ func commitsNamed(names ...string) []transaction {
 	counts := map[string]int{}
 	return transactionsOf(each.Map(names, func(name string) request {
 		counts[name]++
-		return request{address: Address{Call: name, Nth: counts[name]}, mayCommit: true}
+		return request{address: Address{Call: name, Nth: counts[name]}, mayWrite: true, mayCommit: true}
 	}))
 }
 
@@ -46,7 +46,7 @@ func TestShortSweepSamplesTheWholeMigration(t *testing.T) {
 
 func TestTransactionsOfTwoConnectionsStayApart(t *testing.T) {
 	write := func(name string, connection int) request {
-		return request{address: Address{Call: name}, connection: connection, canFail: name != "COMMIT", mayCommit: name == "COMMIT"}
+		return request{address: Address{Call: name}, connection: connection, mayWrite: name != "COMMIT", canFail: name != "COMMIT", mayCommit: name == "COMMIT"}
 	}
 	all := transactionsOf([]request{write("UPDATE a", 1), write("UPDATE b", 1), write("UPDATE c", 2), write("COMMIT", 1), write("COMMIT", 2)})
 	var failing []string

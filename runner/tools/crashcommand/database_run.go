@@ -1,6 +1,7 @@
 package crashcommand
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -33,11 +34,25 @@ func (d *databaseSweep) rewind(ctx context.Context) error {
 }
 
 func (d *databaseSweep) newLog() *requestLog {
-	return &requestLog{links: d.space.gateway.links(), counts: map[string]int{}}
+	return &requestLog{
+		links: d.space.gateway.links(), counts: map[string]int{}, inFlight: map[requestID]sentRequest{}, sources: map[string]bool{},
+	}
 }
 
 func (d *databaseSweep) runUndisturbed(ctx context.Context) (*databaseRun, error) {
 	return d.runCommand(ctx, Point{}, d.newLog(), d.limits)
+}
+
+// runFirst is runUndisturbed, and also asks the servers which requests write.
+func (d *databaseSweep) runFirst(ctx context.Context) (*databaseRun, error) {
+	writes, err := sqlstate.WatchWrites(ctx, d.task.Cluster.Servers)
+	if err != nil {
+		return nil, fmt.Errorf("read the database: %w", err)
+	}
+	log := d.newLog()
+	log.hasWritten = func() bool { return writes.HasNew(ctx) }
+	r, err := d.runCommand(ctx, Point{}, log, d.limits)
+	return r, cmp.Or(err, writes.Close())
 }
 
 // runCommand runs the command with the fault of a point, if that has one, and reads the databases.
@@ -47,11 +62,16 @@ func (d *databaseSweep) runCommand(ctx context.Context, p Point, log *requestLog
 	log.wanted = p.Address
 	x := newExecution(d.space, Point{})
 	x.ignoresFiles = true
-	passage := d.space.gateway.open(log.observe)
+	passage := d.space.gateway.open(log)
 	var rule *proxy.ActiveRule
 	var before int // sessions
 	if p.Fault != "" {
 		before, _ = sqlstate.CountSessions(ctx, servers) // the read of the state reports a failure
+	}
+	canceler := sqlstate.Canceler{Servers: servers, OnCancel: x.announceHit}
+	if p.IsCancel {
+		log.aroundWanted = func() func() { return canceler.Begin(ctx) }
+	} else if p.Fault != "" {
 		rule = passage.proxy.Apply(ruleOf(p, log, x))
 		running, ended := context.WithCancel(ctx)
 		defer ended()
@@ -61,17 +81,19 @@ func (d *databaseSweep) runCommand(ctx context.Context, p Point, log *requestLog
 	}
 	err := x.run(ctx, d.space.command, l)
 	passage.close(ctx)
-	if err != nil {
+	log.close()
+	if err = cmp.Or(err, canceler.Err); err != nil {
 		return nil, err
 	}
-	if rule != nil {
-		x.isHit = rule.Result().Count > 0
+	if p.Fault != "" {
+		x.isHit = canceler.HasCanceled || rule != nil && rule.Result().Count > 0
 		awaitEndOfSessions(ctx, servers, before)
 	}
 	r := &databaseRun{execution: x, log: log, hasReached: passage.wasUsed.Load()}
 	if r.state, err = sqlstate.Read(ctx, servers); err != nil {
 		return nil, fmt.Errorf("read the database: %w", err)
 	}
+	r.state.Erase(d.idCounters)
 	d.report.addContacts(x)
 	return r, nil
 }

@@ -25,6 +25,9 @@ type databaseSweep struct {
 	needsItsIDs bool // the command fails if its sequences have gaps
 	gappedRuns  int
 	confirmed   []metrics.Signature
+	logs        logs
+	untested    []sqlstate.Counter // that the first run has raised
+	idCounters  []sqlstate.Counter // that may have gaps
 
 	// The runs of the newest point. next is nil if the disturbed one has reported success.
 	disturbed, next *databaseRun
@@ -84,14 +87,16 @@ func (d *databaseSweep) confirm(ctx context.Context, p *Point) (hasLearned bool,
 	isNew := func(problem Problem) bool {
 		return problem.isDifference() && !slices.Contains(d.confirmed, problem.Signature)
 	}
-	runsTwice := d.hasCommittedAll()
 	began := time.Now()
 	for runs := 0; slices.ContainsFunc(p.Problems, isNew); runs++ {
 		if runs == maxConfirmations || runs >= minConfirmations && time.Since(began) > slowdown*confirmationTime {
 			d.confirmed = withNew(d.confirmed, each.Map(p.Problems, func(problem Problem) metrics.Signature { return problem.Signature })...)
 			break
 		}
-		varies, err := d.learnVariation(ctx, runsTwice)
+		varies, err := d.findIDCounters(ctx, p)
+		if err == nil && !varies {
+			varies, err = d.learnVariation(ctx)
+		}
 		if err != nil && !errors.Is(err, errAdapted) {
 			return false, err
 		}
@@ -109,7 +114,8 @@ func (d *databaseSweep) finish(context.Context, bool) error {
 		return nil
 	}
 	r := d.report
-	for _, o := range d.comparison.Varying(d.once.state) {
+	counters := each.Map(d.idCounters, func(c sqlstate.Counter) sqlstate.Object { return c.Column })
+	for _, o := range withNew(d.comparison.Varying(d.once.state), counters...) {
 		name := o.String()
 		if o.Kind == sqlstate.KindColumn {
 			name = o.Table + "." + o.Name

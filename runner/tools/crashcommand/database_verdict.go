@@ -18,9 +18,10 @@ const (
 	hungRerun   = "the next run does not end"
 )
 
-// hasCommittedAll reports whether the fault came too late to matter, so that the next run was like any second one.
+// hasCommittedAll reports whether the fault came after all work, so that the next run was like any second one.
 func (d *databaseSweep) hasCommittedAll() bool {
-	return d.next != nil && len(d.comparison.Differences(d.once.state, d.disturbed.state)) == 0
+	damage, _ := d.logs.split(d.comparison.Differences(d.once.state, d.disturbed.state))
+	return d.next != nil && len(damage) == 0
 }
 
 // judge derives the verdict of the newest point from its runs, and from the undisturbed runs so far.
@@ -28,10 +29,17 @@ func (d *databaseSweep) judge(p *Point) {
 	p.Notes = nil
 	p.Differences = nil
 	p.refused = d.newRefusals(p.refused)
-	isSecondRun := d.hasCommittedAll()
-	differences := d.differences(p, isSecondRun)
+	damage, ofLogs := d.logs.split(d.comparison.Differences(d.once.state, cmp.Or(d.next, d.disturbed).state))
+	differences := slices.Concat(damage, ofLogs)
 	for _, difference := range differences[:min(len(differences), maxListed)] {
 		p.Differences = append(p.Differences, difference.String())
+	}
+	for _, difference := range ofLogs {
+		p.Notes = append(p.Notes, fmt.Sprintf("%v can differ after a fault, which is no damage in a log or a count of attempts", difference.Object))
+	}
+	refusesRepeat := d.hasCommittedAll() && !d.next.hasSucceeded() && d.next.Status == d.twice.Status
+	if refusesRepeat {
+		p.Notes = append(p.Notes, fmt.Sprintf("after a fault at the last commit, the next run fails as any second run does (%s)", d.next.ending()))
 	}
 	var problems []Problem
 	var doubt string
@@ -39,35 +47,15 @@ func (d *databaseSweep) judge(p *Point) {
 	case len(p.stopped) > 0, p.hasHungCheck: // decide gives the reason
 	case next != nil && next.hasHung && next.took < hangFactor*d.once.took:
 		doubt = hungReason("the next run", p.RerunEnding)
-	case next != nil && !next.hasSucceeded() && (!isSecondRun || next.Status != d.twice.Status):
+	case next != nil && !next.hasSucceeded() && !refusesRepeat:
 		problems = []Problem{rerunProblem(next)}
 		p.Differences = nil // they only repeat that the work is unfinished
 	case p.hasFailedCheck:
 		problems = []Problem{failedRun(failedCheck, p.CheckEnding, p.CheckOutput)}
 	case d.task.Check == "":
-		problems = problemsOf(differences, p.HasSucceeded)
+		problems = problemsOf(damage, p.HasSucceeded)
 	}
 	p.decide(problems, doubt)
-}
-
-// differences compares the final state with that of one undisturbed run, and after a late fault also with that of two.
-func (d *databaseSweep) differences(p *Point, isSecondRun bool) []sqlstate.Difference {
-	final := cmp.Or(d.next, d.disturbed).state
-	fromOne := d.comparison.Differences(d.once.state, final)
-	if !isSecondRun {
-		return fromOne
-	}
-	if !d.next.hasSucceeded() && d.next.Status == d.twice.Status {
-		p.Notes = append(p.Notes, fmt.Sprintf("after a fault at the last commit, the next run fails as any second run does (%s)", d.next.ending()))
-	}
-	if len(fromOne) == 0 {
-		return nil
-	}
-	fromTwo := d.comparison.Differences(d.twice.state, final)
-	if len(fromTwo) == 0 {
-		p.Notes = append(p.Notes, "after a fault at the last commit, the next run does the work again, as any second run does")
-	}
-	return fromTwo
 }
 
 // rerunProblem has the error in its signature, so that a known entry for one migration does not hide the next one.

@@ -28,9 +28,10 @@ type Point struct {
 	FreeBytes int64   `json:"free_bytes,omitempty"` // of a full disk, when the command starts
 
 	// A point in a database has these in place of a call:
-	Request string `json:"request,omitempty"`
-	Commit  int    `json:"commit,omitempty"` // the number of the commit that the request is, or precedes
-	IsAfter bool   `json:"after,omitempty"`  // the database has carried the request out
+	Request  string `json:"request,omitempty"`
+	Commit   int    `json:"commit,omitempty"`   // the number of the commit that the request is, or precedes
+	IsAfter  bool   `json:"after,omitempty"`    // the database has carried the request out
+	IsCancel bool   `json:"canceled,omitempty"` // it has canceled the request halfway
 
 	Verdict      metrics.Verdict `json:"verdict"`
 	Reason       string          `json:"reason,omitempty"`
@@ -71,7 +72,8 @@ type Point struct {
 
 func newPoint(c candidate) *Point {
 	p := &Point{
-		Number: c.number, Fault: c.fault, IsEnd: c.address == nil, FreeBytes: c.room * blockSize, Commit: c.commit, IsAfter: c.isAfter, planned: c,
+		Number: c.number, Fault: c.fault, IsEnd: c.address == nil, FreeBytes: c.room * blockSize, Commit: c.commit, IsAfter: c.isAfter,
+		IsCancel: c.isCancel, planned: c,
 	}
 	if !p.IsEnd {
 		p.Address = *c.address
@@ -101,6 +103,8 @@ func FaultTitle(fault string) string {
 // Moment says when the fault came.
 func (p Point) Moment() string {
 	switch {
+	case p.IsCancel:
+		return fmt.Sprintf("halfway through commit %d, %q, which runs CONCURRENTLY and is canceled", p.Commit, p.Request)
 	case p.Fault == serverError:
 		return fmt.Sprintf("at %q, for commit %d", p.Request, p.Commit)
 	case p.IsAfter:

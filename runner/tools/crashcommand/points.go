@@ -30,8 +30,9 @@ type candidate struct {
 	room  int64         // of a full disk, in blocks
 
 	// In a database:
-	commit  int
-	isAfter bool
+	commit   int
+	isAfter  bool
+	isCancel bool // the server itself raises the error, halfway through the statement
 }
 
 // listPoints returns the points of an undisturbed run, in the order of time. A fault comes just before its call.

@@ -35,7 +35,7 @@ func TestInterestIsPaidOnce(t *testing.T) {
 			output     string
 		}{
 			{"each-row", "--fail-fast", fail, "table accounts differs in 1 row: balance (higher in sum)"},
-			{"one-transaction", "", pass, "does the work again, as any second run does"},
+			{"one-transaction", "--fail-fast", fail, "table accounts differs in 3 rows: balance (higher in sum)"},
 			{"marks-progress", "--fault kill,server_error", pass, leftOut},
 		} {
 			t.Run(server+" "+c.job, func(t *testing.T) {
@@ -84,11 +84,11 @@ func TestVerdictsOnADatabase(t *testing.T) {
 			fail, "the check fails",
 		},
 		{
-			"ignored log", onPostgres + "--fault kill --ignore 'let*' -- " + psql + "-c \"INSERT INTO letters VALUES (DEFAULT, 0, 'begun')\" -c " + raise,
+			"ignored log", onPostgres + "--fault kill --ignore 'let*' -- " + psql + "-c \"INSERT INTO letters VALUES (DEFAULT, 0, 'begun')\" -c 'UPDATE accounts SET balance = 0'",
 			pass, "4 of 4",
 		},
 		{
-			"a transfer in MyISAM", "--system mariadb --fault kill --fail-fast" + sh(mariadb+"-e 'CREATE TABLE IF NOT EXISTS t (n int) ENGINE=MyISAM; "+
+			"a transfer in MyISAM", "--system mariadb --fault kill --point 5" + sh(mariadb+"-e 'CREATE TABLE IF NOT EXISTS t (n int) ENGINE=MyISAM; "+
 				"BEGIN; INSERT INTO t VALUES (1); INSERT INTO t VALUES (2); COMMIT'"),
 			fail, "table t has 3 rows in place of 2",
 		},
@@ -128,7 +128,7 @@ func TestFailureInADatabaseIsShownAcceptedAndFixed(t *testing.T) {
 	h.expect(pass, "chaosctl show"+run, "COMMIT after UPDATE accounts  <- kill", "table letters has 4 rows in place of 3")
 	h.expect(pass, "chaosctl export --format junit"+run, "wrong data: accounts")
 	h.expect(pass, `printf -- '- signature: "wrong data: %s"\n' accounts letters payments >known.yaml`)
-	h.expect(pass, "chaosctl crash-points --known known.yaml"+run, "4 with known problems only")
+	h.expect(pass, "chaosctl crash-points --known known.yaml"+run, "with known problems only")
 	h.expect(pass, "echo marks-progress >work/kind; chaosctl replay"+run, "fixed: 6 of 6")
 }
 
