@@ -33,10 +33,7 @@ func livenessOf(h *history.History) *Liveness {
 	}
 	for i := range h.Operations {
 		op := &h.Operations[i]
-		name := op.ID
-		if h.Expectations.Family != history.Applications {
-			name = op.Kind.String()
-		}
+		name := operationName(h, op)
 		if op.Outcome == history.OK && (h.HasRows() || h.Expectations.Family == history.Applications) {
 			servedAt[name] = max(servedAt[name], op.Returned)
 		}
@@ -61,10 +58,18 @@ func livenessOf(h *history.History) *Liveness {
 	return l
 }
 
-// LastingRefusals returns the operations that an application has declined for longer than the recovery limit. The judge needs the
-// causes that they lack, in History.Refusals.
+func operationName(h *history.History, op *history.Operation) string {
+	if h.Expectations.Family == history.Applications {
+		return op.ID
+	}
+	return op.Kind.String()
+}
+
+// LastingRefusals returns the operations that a service has declined or often failed for longer than the recovery limit. The judge needs
+// the causes that they lack, in History.Refusals.
 func LastingRefusals(h *history.History) []history.Refusal {
-	if h.Expectations.Family != history.Applications {
+	hasWaits := slices.ContainsFunc(h.Liveness, func(c history.LivenessCheck) bool { return len(c.Waits) > 0 })
+	if !hasWaits { // spares most cycles a second model
 		return nil
 	}
 	return model.LastingRefusals(model.New(h))
@@ -73,7 +78,7 @@ func LastingRefusals(h *history.History) []history.Refusal {
 // limitsOf returns notes about the things that a cycle could not tell apart.
 func limitsOf(m *model.Model) (notes []string) {
 	for _, r := range m.Refusals {
-		if r.Cause == history.RefusedUnknown {
+		if r.Cause == history.RefusedUnknown && !r.NeedsRate() {
 			notes = append(notes, fmt.Sprintf("the operation %q was only refused after the faults, and no control shows why: %s", r.Operation, r.Evidence))
 		}
 	}

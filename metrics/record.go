@@ -97,6 +97,8 @@ type Record struct {
 	Known []KnownFailure `json:"known,omitempty"`
 
 	Operations map[string]OperationCount `json:"operations,omitempty"` // of an application, by name
+	// WithoutFault counts the requests of each operation before the first fault of the cluster.
+	WithoutFault map[string]ServerErrors `json:"without_fault,omitempty"`
 
 	Generated bool     `json:"generated,omitempty"` // the search or a reproducer gave FaultSpec; Fault is the kind of its first fault
 	Purpose   Purpose  `json:"purpose,omitempty"`
@@ -200,6 +202,7 @@ func NewRecordWithoutHistograms(info history.CycleInfo, h *history.History, verd
 	}
 	r.countWrites(h)
 	r.Liveness = livenessOf(h)
+	r.WithoutFault = errorsWithoutFault(x)
 	r.Notes = limitsOf(x)
 	r.UnexpectedResponses = unexpectedResponses(h)
 	r.Database = databaseComparisonOf(h, info.Cycle)

@@ -50,6 +50,8 @@ type Summary struct {
 
 	Database *DatabaseComparison `json:"database,omitempty"` // of all cycles
 
+	ErrorsWithoutFault map[string]ServerErrors `json:"errors_without_fault,omitempty"` // by operation
+
 	StarvedRepeats int           `json:"starved_repeats,omitempty"` // of all cycles
 	Unconfirmed    []Unconfirmed `json:"unconfirmed,omitempty"`
 

@@ -66,6 +66,7 @@ type SummaryBuilder struct {
 	excuses    excuseCounter
 	hangs      hangCounter
 	responses  responseCounter
+	errors     serverErrorCounter
 	database   databaseCounter
 	search     searchCounter
 	assertions assertionSet
@@ -94,6 +95,7 @@ func (b *SummaryBuilder) Add(r Record) {
 	b.excuses.add(r)
 	b.hangs.add(r)
 	b.responses.add(r)
+	b.errors.add(r)
 	b.database.add(r)
 	b.search.add(r)
 	b.failures.add(r)
@@ -184,6 +186,7 @@ func (b *SummaryBuilder) Summary(facts CampaignInfo) Summary {
 	addRepetitions(&s, facts, b.hasDiskFaults)
 	b.database.summarize(&s)
 	b.responses.summarize(&s)
+	b.errors.summarize(&s)
 	s.OverallPass = s.Verdict == Pass
 	if len(s.Reasons) == 0 && !s.OverallPass {
 		s.Reasons = append(s.Reasons, missingRecords(records, facts.Planned))

@@ -7,6 +7,7 @@ import (
 
 	"chaosctl/internal/input/clip"
 	"chaosctl/metrics"
+	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/model"
 )
 
@@ -35,6 +36,11 @@ func recoveryTime(m *model.Model) metrics.Finding {
 	}
 	if u := model.OnlyDeclined(m); u != nil {
 		f = inconclusive(gating, "the application declined every change after the faults, such as %s: %s", clip.Line(u.Operation, maxName), clip.Line(u.Error, maxError))
+	}
+	for _, r := range m.Refusals {
+		if r.NeedsRate() && r.Cause == history.RefusedUnknown {
+			f = inconclusive(gating, "%s may fail more often than before the faults: %s", clip.Line(r.Operation, maxName), r.Evidence)
+		}
 	}
 	if limit > 0 {
 		f = judgeWaits(m, f)

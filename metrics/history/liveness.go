@@ -1,6 +1,9 @@
 package history
 
-import "time"
+import (
+	"fmt"
+	"time"
+)
 
 // LivenessCheck is one test of whether the service serves its operations. The first one of a cycle precedes the faults.
 type LivenessCheck struct {
@@ -47,9 +50,35 @@ type LivenessWait struct {
 	OfUser bool `json:"of_user,omitempty"`
 
 	Problem string `json:"problem,omitempty"` // the commonest error with a message of the service
+
+	// Sample is set if only some requests failed. Attempts has those after the limit. The wait counts only if a Refusal blames the faults.
+	Sample *Sample `json:"sample,omitempty"`
 }
 
-// Refusal is an operation that succeeded at first, and that the service declined for longer than the recovery limit after a fault.
+// Sample is a series of requests of one operation.
+type Sample struct {
+	After  Rate `json:"after"`            // the recovery limit
+	Before Rate `json:"before"`           // the faults, as far as the runner knew
+	Client *int `json:"client,omitempty"` // that sent it; nil for the spare user
+}
+
+// Rate counts requests, and those of them that failed.
+type Rate struct {
+	Sent   int `json:"sent"`
+	Failed int `json:"failed"`
+}
+
+// Add counts a request.
+func (r *Rate) Add(hasFailed bool) {
+	r.Sent++
+	if hasFailed {
+		r.Failed++
+	}
+}
+
+func (r Rate) String() string { return fmt.Sprintf("%d of %d", r.Failed, r.Sent) }
+
+// Refusal is an operation that succeeded at first, and that the service declined, or often failed, for longer than the recovery limit.
 type Refusal struct {
 	Operation string        `json:"operation"`
 	From      time.Duration `json:"from"`     // of the wait
@@ -59,7 +88,15 @@ type Refusal struct {
 	OfUser    bool          `json:"of_user,omitempty"` // the same
 	Cause     RefusalCause  `json:"cause"`
 	Evidence  string        `json:"evidence"` // what a cluster without faults did with the same attempts, or why there was none
+
+	// Of a wait with a sample:
+	Sample  *Sample `json:"sample,omitempty"`
+	Node    int     `json:"node,omitempty"`
+	Control Rate    `json:"control,omitzero"` // on a cluster without faults
 }
+
+// NeedsRate reports whether the operation has failed too often, instead of being declined. A comparison of rates finds the cause.
+func (r Refusal) NeedsRate() bool { return r.Sample != nil && r.Status == 0 }
 
 // RefusalCause is the result of the control for a Refusal.
 type RefusalCause string

@@ -41,6 +41,18 @@ func (h *History) UndisturbedFrom(until time.Duration) time.Duration {
 	return last
 }
 
+// FaultlessUntil returns when the first fault of the cluster began, or Unbounded. For a reused cluster, it is 0.
+func (h *History) FaultlessUntil() time.Duration {
+	if len(h.PrecededBy) > 0 {
+		return 0
+	}
+	first := Unbounded
+	for _, w := range h.FaultWindows {
+		first = min(first, max(0, w.InjectStarted))
+	}
+	return first
+}
+
 // IsRecoveryProbe reports whether an operation tested the service after killed nodes had returned.
 func (h *History) IsRecoveryProbe(op *Operation) bool {
 	return op.Probe && slices.ContainsFunc(h.Stages, func(s StageInterval) bool {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 )
@@ -82,16 +83,20 @@ func (l *Load) beginner(name string) func(load.Call) load.Request {
 	return w.Begin
 }
 
-// SendTogether lets some further clients send one change each at the same time, beyond the planned operations. It returns the
-// longest latency, and reports whether each one got a response other than an error of the server.
-func (l *Load) SendTogether(ctx context.Context, clients int) (longest time.Duration, isServed bool) {
+// SendTogether lets some further clients send one change each at the same time, beyond the planned operations. That is the operation with
+// a name, if Workload.Operations has it. It returns the longest latency, and the changes that got no decision of the service.
+func (l *Load) SendTogether(ctx context.Context, clients int, name string) (longest time.Duration, unserved []history.Operation) {
+	begin := l.probeBeginner()
+	if slices.Contains(l.config.Workload.Operations, name) {
+		begin = l.beginner(name)
+	}
 	results := make([]history.Operation, clients)
 	var running sync.WaitGroup
 	for i := range results {
 		l.mu.Lock()
 		client := l.takeClient()
 		call := l.addCall(client)
-		r := l.begin(call, l.probeBeginner()(call))
+		r := l.begin(call, begin(call))
 		l.mu.Unlock()
 		running.Go(func() { results[i] = l.send(load.WithClient(ctx, client), r) })
 	}
@@ -100,7 +105,7 @@ func (l *Load) SendTogether(ctx context.Context, clients int) (longest time.Dura
 		l.releaseClient(op.Process)
 		longest = max(longest, op.Returned-op.Invoked)
 	}
-	return longest, !slices.ContainsFunc(results, isUnserved)
+	return longest, each.Filter(results, isUnserved)
 }
 
 // isUnserved reports whether an operation has ended without a decision of the service.

@@ -1,8 +1,10 @@
 package cycle
 
 import (
+	"cmp"
 	"slices"
 	"sync"
+	"time"
 
 	"chaosctl/faults/fault"
 	"chaosctl/metrics/history"
@@ -15,14 +17,16 @@ type dutyTracker struct {
 	rec   *recorder
 	nodes *nodeSet
 
-	mu       sync.Mutex                 // guards the fields below
-	active   map[string]fault.Injection // the active faults, by their IDs
-	starting []int
+	mu         sync.Mutex                 // guards the fields below
+	active     map[string]fault.Injection // the active faults, by their IDs
+	starting   []int
+	firstBegan time.Duration // 0 before the first fault
 }
 
 func (d *dutyTracker) faultBegan(w history.FaultWindow, active fault.Injection) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	d.firstBegan = cmp.Or(d.firstBegan, w.InjectStarted)
 	if !w.Killed && !w.Restarted {
 		d.active[w.ID] = active
 	}
@@ -32,6 +36,14 @@ func (d *dutyTracker) faultEnded(w history.FaultWindow) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	delete(d.active, w.ID)
+}
+
+// firstFault is history.History.FaultlessUntil with the active faults, whose windows the history lacks.
+func (d *dutyTracker) firstFault() (at time.Duration) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.rec.withHistory(func(h *history.History) { at = h.FaultlessUntil() })
+	return min(at, cmp.Or(d.firstBegan, history.Unbounded))
 }
 
 func (d *dutyTracker) hasActiveFault() bool {

@@ -122,7 +122,7 @@ func TestOnlyAnOutageShowsThatFilesHaveRunOut(t *testing.T) {
 		want  metrics.Verdict
 	}{
 		"one write in 30 fails": {func(write int64) bool { return write%30 == 0 }, metrics.Pass},
-		"all later writes fail": {func(write int64) bool { return write > 170 }, metrics.Fail},
+		"all later writes fail": {func(write int64) bool { return write > 150 }, metrics.Fail},
 	} {
 		simulate(t, "none", func(t *testing.T, f *fixture) {
 			f.use(func(writes, _ int) (int, int) { return 0, min(4*writes, 600) })

@@ -43,7 +43,6 @@ func (l *livenessChecker) start(ctx context.Context, namespace string) {
 		return
 	}
 	config := l.config(namespace)
-	config.Known = l.known()
 	if !l.isAttached { // its monitor asks for its health all the time
 		config.Ready = l.ready
 	}
@@ -63,7 +62,10 @@ func (l *livenessChecker) findCauses(ctx context.Context, life liveness.Life, re
 			life.Requests[i].Node = leader
 		}
 	}
-	liveness.FindCauses(ctx, l.config(l.rec.history.Namespace), life, refusals)
+	config := l.config(l.rec.history.Namespace)
+	config.Known = liveness.Known{} // a sample needs the node that serves it on this cluster
+	config.Invariants = nil
+	liveness.FindCauses(ctx, config, life, refusals)
 }
 
 func (l *livenessChecker) config(namespace string) liveness.Config {
@@ -84,11 +86,15 @@ func (l *livenessChecker) config(namespace string) liveness.Config {
 		IsSparse:     l.plan.hasBursts(),
 		IsPaced:      s.Rate > 0,
 		IsSurvey:     l.plan.Observes == profile.Operations && s.Rate == 0,
+		IsThorough:   !l.past.hasFinished && !l.plan.hasBursts() && s.Rate == 0,
 		Elapsed:      l.rec.elapsed,
 		Owing:        l.duty.owing,
 		Survivors:    l.duty.survivors,
 		TakesSample:  l.takesSample,
 		Record:       l.record,
+		Known:        l.known(),
+		Usual:        l.usual(),
+		FirstFault:   l.duty.firstFault,
 		Recovered:    l.recovered,
 		ExpireLogins: l.plan.expireLogins,
 	}
@@ -101,18 +107,15 @@ func (l *livenessChecker) takesSample() bool {
 	return !l.past.hasFinished || l.rec.elapsed() > shortCycle
 }
 
-func (l *livenessChecker) recovered() (at time.Duration, hasHadFault bool) {
-	l.rec.withHistory(func(h *history.History) {
-		at = h.UndisturbedFrom(l.rec.elapsed())
-		hasHadFault = len(h.FaultWindows)+len(h.PrecededBy) > 0
-	})
-	return at, hasHadFault
+func (l *livenessChecker) recovered() (at time.Duration) {
+	l.rec.withHistory(func(h *history.History) { at = h.UndisturbedFrom(l.rec.elapsed()) })
+	return at
 }
 
 // known returns the operations that the service has served in earlier cycles with the same workload and number of nodes, and their
 // latencies. A cycle on a reused cluster gets a copy, so that only cycles on new clusters add to that knowledge.
 func (l *livenessChecker) known() liveness.Known {
-	shape := fmt.Sprint(l.plan.Workload.Name, " ", l.plan.Settings.Nodes)
+	shape := l.shape()
 	if l.past.served == nil {
 		l.past.served = map[string]liveness.Known{}
 	}
@@ -123,6 +126,20 @@ func (l *livenessChecker) known() liveness.Known {
 		return maps.Clone(l.past.served[shape])
 	}
 	return l.past.served[shape]
+}
+
+func (l *livenessChecker) usual() liveness.Usual {
+	if l.past.usual == nil {
+		l.past.usual = map[string]liveness.Usual{}
+	}
+	if l.past.usual[l.shape()] == nil {
+		l.past.usual[l.shape()] = liveness.Usual{}
+	}
+	return l.past.usual[l.shape()]
+}
+
+func (l *livenessChecker) shape() string {
+	return fmt.Sprint(l.plan.Workload.Name, " ", l.plan.Settings.Nodes)
 }
 
 func (l *livenessChecker) record(check history.LivenessCheck) {

@@ -2,7 +2,6 @@ package cycle_test
 
 import (
 	"context"
-	"math/rand/v2"
 	"net/http"
 	"strings"
 	"sync"
@@ -173,22 +172,6 @@ func TestRateLimits(t *testing.T) {
 					t.Errorf("got %+v, want %v", got, test.want)
 				}
 			})
-		})
-	}
-}
-
-func TestOnlyALargeShareOfFailuresIsAnOutage(t *testing.T) {
-	for share, want := range map[float64]metrics.Verdict{0.04: metrics.Pass, 0.5: metrics.Fail} {
-		simulate(t, "kill(node=1)", func(_ *testing.T, f *fixture) {
-			var mu sync.Mutex
-			random := rand.New(rand.NewPCG(1, 2))
-			restarted := f.hasRestarted()
-			f.failWrites(func(int, string) bool {
-				mu.Lock()
-				defer mu.Unlock()
-				return restarted.Load() && random.Float64() < share
-			})
-			f.run().want(want, metrics.RecoveryTimeCheck)
 		})
 	}
 }

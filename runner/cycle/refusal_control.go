@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"net/http"
 	"path/filepath"
 	"slices"
 	"time"
@@ -22,15 +23,22 @@ const (
 	minControlTime = time.Minute
 )
 
-// lifeOf returns the attempts of an application's operations that the cluster of a cycle has got so far.
+// lifeOf returns the attempts of an application's operations that the cluster of a cycle has got so far. A throttled one has used
+// up nothing, so its repetitions are left out.
 func lifeOf(c *cycle) []liveness.Request {
 	if c.plan.Workload.Family != history.Applications {
 		return nil
 	}
 	life := slices.Clone(c.deployment.life)
 	byTime := func(a, b history.Operation) int { return cmp.Compare(a.Invoked, b.Invoked) }
+	wasThrottled := map[liveness.Request]bool{}
 	for _, op := range slices.SortedStableFunc(slices.Values(c.rec.history.Operations), byTime) {
-		life = append(life, liveness.Request{Operation: op.ID, Node: op.Node, Client: op.Process})
+		r := liveness.Request{Operation: op.ID, Node: op.Node, Client: op.Process}
+		isThrottled := op.Code == http.StatusTooManyRequests
+		if !isThrottled || !wasThrottled[r] {
+			life = append(life, r)
+		}
+		wasThrottled[r] = isThrottled
 	}
 	return life
 }
@@ -40,6 +48,11 @@ func lifeOf(c *cycle) []liveness.Request {
 // have ended.
 func (r *Runner) explainRefusals(ctx context.Context, c *cycle) {
 	refusals := c.rec.history.Refusals
+	for i := range refusals {
+		if refusals[i].NeedsRate() {
+			liveness.CompareWithEarlier(&refusals[i], true)
+		}
+	}
 	var err error
 	switch {
 	case !slices.ContainsFunc(refusals, lacksCause):
@@ -54,10 +67,16 @@ func (r *Runner) explainRefusals(ctx context.Context, c *cycle) {
 	if ctx.Err() != nil {
 		c.rec.history.Interrupted = true // so that a resumed campaign decides it
 	}
+	reason := cmp.Or(err, errors.New("a cluster without faults did not finish in time")).Error()
 	for i := range refusals {
-		if lacksCause(refusals[i]) {
-			refusals[i].Cause = history.RefusedUnknown
-			refusals[i].Evidence = cmp.Or(err, errors.New("a cluster without faults did not finish in time")).Error()
+		switch r := &refusals[i]; {
+		case !lacksCause(*r):
+		case r.NeedsRate() && ctx.Err() == nil:
+			liveness.CompareWithEarlier(r, false)
+			r.Evidence += "; " + reason
+		default:
+			r.Cause = history.RefusedUnknown
+			r.Evidence = reason
 		}
 	}
 }
@@ -80,6 +99,7 @@ func (r *Runner) sendLifeAgain(ctx context.Context, refused *cycle, refusals []h
 		err = c.warmUp(ctx)
 	}
 	if err == nil {
+		c.load.createClients(ctx)
 		upSince := refused.nodes.upSince
 		life := liveness.Life{Requests: lifeOf(refused), Clients: c.plan.Settings.Clients(), Began: refused.rec.started.Sub(upSince)}
 		limited, cancel := context.WithTimeout(ctx, minControlTime+lifeFactor*time.Since(upSince))

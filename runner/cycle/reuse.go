@@ -52,6 +52,7 @@ type pastCycles struct {
 	behaviours        behaviour.Known
 	effects           effects.Knowledge
 	served            map[string]liveness.Known // by workload and number of nodes
+	usual             map[string]liveness.Usual // the same
 
 	driverMargin time.Duration // how long drivers run before and after the faults of a round
 }

@@ -2,10 +2,12 @@ package cycle
 
 import (
 	"context"
+	"net/http"
 	"slices"
 	"time"
 
 	"chaosctl/internal/stdlib/wait"
+	"chaosctl/metrics/history"
 	"chaosctl/metrics/profile"
 	"chaosctl/runner/clients"
 	"chaosctl/runner/profiler"
@@ -22,6 +24,9 @@ const (
 	timerTime = 1100 * time.Millisecond
 	// maxQueueing is the delay that the clients may cause each other. It leaves most of the default timeout to faults and other clusters.
 	maxQueueing = 500 * time.Millisecond
+	// These bound the requests that tell overload from other errors. So many miss one error in twenty once in 27 times.
+	errorTestSize = 64
+	errorTestTime = 3 * time.Second
 )
 
 // surveyor measures a service without faults, before the load of a cycle.
@@ -33,7 +38,8 @@ type surveyor struct {
 	profile  *profileRecorder
 	database *databaseObserver
 
-	pace workPace
+	pace        workPace
+	usualErrors []int // the statuses that do not come from overload
 }
 
 func (s *surveyor) run(ctx context.Context, bursts *clients.Bursts) {
@@ -94,7 +100,8 @@ func medianLatency(ctx context.Context, bursts *clients.Bursts, name string, run
 	return latencies[runs/2]
 }
 
-// capacity returns the number of clients that do not delay each other by more than maxQueueing. It doubles them until they do.
+// capacity returns the number of clients that do not overload the service. It doubles them until they do, or until they delay each other
+// by more than maxQueueing.
 //
 // Suppose that one worker needs 220 ms for an order. Of two orders at once, the second one waits 220 ms. Of four, the last one waits
 // 660 ms, which is too long. So the service gets two clients.
@@ -102,7 +109,15 @@ func (s *surveyor) capacity(ctx context.Context, latency time.Duration) int {
 	served := min(1, s.plan.MostClients)
 	for served < s.plan.MostClients && ctx.Err() == nil {
 		more := min(2*served, s.plan.MostClients)
-		if !s.workersCanTake(ctx, more) || !s.serves(ctx, more, latency) {
+		if !s.workersCanTake(ctx, more) {
+			break
+		}
+		longest, unserved := s.sendTogether(ctx, more, "")
+		if len(unserved) == 0 && longest-latency > maxQueueing { // the new clients have had to log in
+			longest, unserved = s.sendTogether(ctx, more, "")
+		}
+		hasRace := served == 1 && slices.ContainsFunc(unserved, isDefect) // a deadlock is slow too
+		if !hasRace && (longest-latency > maxQueueing || s.isOverloaded(ctx, served, unserved)) {
 			break
 		}
 		served = more
@@ -110,11 +125,39 @@ func (s *surveyor) capacity(ctx context.Context, latency time.Duration) int {
 	return served
 }
 
-// serves gives some clients a second try if they were slow, because the new ones among them have had to log in.
-func (s *surveyor) serves(ctx context.Context, clients int, latency time.Duration) bool {
-	longest, isServed := s.sendTogether(ctx, clients)
-	if isServed && longest-latency > maxQueueing {
-		longest, isServed = s.sendTogether(ctx, clients)
+// isDefect reports whether a service has failed a request without a sign of overload, such as a timeout or status 503.
+func isDefect(op history.Operation) bool {
+	signs := []int{0, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout}
+	return !slices.Contains(signs, op.Code)
+}
+
+// isOverloaded reports whether some errors are a limit of capacity: the same operation never fails with fewer clients. A pool that
+// allows ten connections is such a limit. A race or a flaky service also fails with fewer, so a lower load would only hide that.
+func (s *surveyor) isOverloaded(ctx context.Context, fewer int, unserved []history.Operation) bool {
+	for _, op := range unserved {
+		if slices.Contains(s.usualErrors, op.Code) {
+			continue
+		}
+		if !s.failsWith(ctx, fewer, op) {
+			return true
+		}
+		s.usualErrors = append(s.usualErrors, op.Code)
 	}
-	return isServed && longest-latency <= maxQueueing
+	return false
+}
+
+// failsWith reports whether some clients get the error of an earlier operation too. The service may only have been slow if that is a
+// timeout, so it does not count.
+func (s *surveyor) failsWith(ctx context.Context, clients int, earlier history.Operation) bool {
+	deadline := s.rec.elapsed() + errorTestTime
+	for sent := 0; earlier.Code != 0 && sent < errorTestSize && s.rec.elapsed() < deadline; sent += clients {
+		if ctx.Err() != nil || !s.workersCanTake(ctx, clients) {
+			break
+		}
+		_, unserved := s.sendTogether(ctx, clients, earlier.ID)
+		if slices.ContainsFunc(unserved, func(op history.Operation) bool { return op.Code == earlier.Code }) {
+			return true
+		}
+	}
+	return false
 }

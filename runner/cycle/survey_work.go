@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"chaosctl/metrics/history"
 	"chaosctl/metrics/profile"
 )
 
@@ -46,11 +47,11 @@ func (p *workPace) hasRoomFor(changes int) bool {
 	return time.Duration(p.unawaited+changes)*p.perChange <= p.fixed+longestSurveyBacklog
 }
 
-func (s *surveyor) sendTogether(ctx context.Context, clients int) (longest time.Duration, isServed bool) {
-	longest, isServed = s.load.clients.SendTogether(ctx, clients)
+func (s *surveyor) sendTogether(ctx context.Context, clients int, name string) (longest time.Duration, unserved []history.Operation) {
+	longest, unserved = s.load.clients.SendTogether(ctx, clients, name)
 	s.pace.unawaited += clients
 	s.pace.sending += longest
-	return longest, isServed
+	return longest, unserved
 }
 
 // workersCanTake reports whether the workers can do some more changes soon enough. It waits for their backlog only if the estimate leaves

@@ -20,13 +20,14 @@ type Known map[string]time.Duration
 // requests rarely gets that far.
 const baselineAttempts = 6
 
-// baseline knows which nodes served each operation before the faults. It does not change after learn.
+// baseline knows which nodes served each operation before the faults. That does not change after learn.
 type baseline struct {
 	config    *Config
 	servers   map[string][]int
 	latencies map[string]time.Duration
 	// acknowledgers are those of the servers that did not just decline the operation.
 	acknowledgers map[string][]int
+	learned       int // the number of ended operations that Config.Usual reflects
 }
 
 func newBaseline(config *Config) *baseline {
@@ -127,6 +128,17 @@ func (b *baseline) ask(ctx context.Context, step load.Step, node int) result {
 		if hasTriedEnough || repeatsItself || !wait.Sleep(ctx, max(config.Interval, r.retryAfter)) {
 			return r
 		}
+	}
+}
+
+// learnUsual adds the operations that have ended before the first fault to Config.Usual.
+func (b *baseline) learnUsual(steps []load.Step) {
+	firstFault := b.config.FirstFault()
+	ended := b.config.Clients.Ended(0)[b.learned:]
+	ended = slices.DeleteFunc(ended, func(op history.Operation) bool { return op.Returned >= firstFault })
+	b.learned += len(ended)
+	for _, step := range steps {
+		b.config.Usual.learn(ended, step)
 	}
 }
 

@@ -15,15 +15,16 @@ import (
 
 // check is one liveness check. It deals the steps to the nodes that owe them.
 type check struct {
-	config   *Config
-	baseline *baseline
-	requests *sync.WaitGroup
-	refused  map[string]bool // as in Monitor
-	users    *users
-	period   period
-	view     load.Check
-	evidence *evidence
-	only     []int // the nodes of a check on demand; nil for all
+	config     *Config
+	baseline   *baseline
+	requests   *sync.WaitGroup
+	refused    map[string]bool // as in Monitor
+	unreliable map[string]bool // the same
+	users      *users
+	period     period
+	view       load.Check
+	evidence   *evidence
+	only       []int // the nodes of a check on demand; nil for all
 
 	from     time.Duration // the limit counts from here
 	patience time.Duration // after which a step is given up
@@ -35,7 +36,7 @@ type task struct {
 	node int
 }
 
-// tryAll tries each operation, then a sample if some may fail, and then the keys and the users that have failed.
+// tryAll tries each operation, then the keys and the users that have failed, and then a sample.
 func (c *check) tryAll(ctx context.Context) {
 	list := c.checklist()
 	tasks := c.deal(slices.Concat(list.Steps, c.harnessSteps()))
@@ -45,17 +46,19 @@ func (c *check) tryAll(ctx context.Context) {
 	if c.view.Occasion == load.AfterLoad {
 		c.probeReplicas(ctx)
 	}
-	isSuspect := c.hasRelapse()
-	needsSample := !c.config.IsSurvey && (isSuspect || c.wantsSample())
-	if needsSample && !c.await(ctx, samples(c.config, tasks, isSuspect)) {
-		return
-	}
 	c.retry(ctx, list, unresolved(c.sinceRecovery()))
 	if c.view.Occasion == load.AfterLoad {
 		c.insist(ctx, list.Steps)
 	}
 	c.awaitUsers(ctx, list.Steps)
+	c.baseline.learnUsual(list.Steps)
+	if c.config.hasHadFault() {
+		c.sampleAll(ctx, tasks)
+	}
 }
+
+// isWhole reports whether all nodes owe service.
+func (c *check) isWhole() bool { return len(c.period.owing) == len(c.config.Nodes) }
 
 // awaitWrites only waits until the nodes accept writes.
 func (c *check) awaitWrites(ctx context.Context) {
@@ -76,13 +79,12 @@ func (c *check) checklist() (list load.Checklist) {
 func (c *check) harnessSteps() []load.Step {
 	steps := slices.Clone(c.config.Invariants)
 	isBaseline := c.view.Occasion == load.BeforeLoad
-	isWhole := len(c.period.owing) == len(c.config.Nodes)
 	// Settling lists the nodes of a whole cluster anyway.
-	if c.config.List != nil && (isBaseline || !isWhole) {
+	if c.config.List != nil && (isBaseline || !c.isWhole()) {
 		steps = append(steps, listStep(c.config))
 	}
 	// Many nodes are ready only with all their peers, and adapters drop the connections of clients when they ask.
-	if c.config.Ready != nil && (isBaseline || isWhole && c.view.Occasion == load.AfterLoad) {
+	if c.config.Ready != nil && (isBaseline || c.isWhole() && c.view.Occasion == load.AfterLoad) {
 		steps = append(steps, readyStep(c.config, c.baseline.latencies[readyOperation]))
 	}
 	return steps
@@ -140,14 +142,6 @@ func (c *check) wantsSample() bool {
 		return true
 	}
 	return isAwaited && c.only == nil && c.config.TakesSample()
-}
-
-// hasRelapse reports whether a node has failed a request after it had served one in this period.
-func (c *check) hasRelapse() bool {
-	if c.evidence.hasRelapse() {
-		return true
-	}
-	return slices.ContainsFunc(c.sinceRecovery(), func(op history.Operation) bool { return op.IsServerError() })
 }
 
 // sinceRecovery returns the operations since the last check that began after their node had served one in this period.

@@ -4,7 +4,9 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"net/http"
 	"slices"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -46,6 +48,9 @@ type control struct {
 	seen    map[response]bool // in any pass
 
 	hasUsers bool
+	// mayHaveQuota is set if status 429 is in question. hasQuota has the operations that it has outlasted the limit for.
+	mayHaveQuota bool
+	hasQuota     sync.Map
 }
 
 // response is a refusal of an operation, or with the status 0 its success. Without words, it stands for any.
@@ -56,25 +61,38 @@ type response struct {
 }
 
 // FindCauses gives refusals their causes. The nodes of the config belong to a new cluster without faults, which gets all requests of a
-// life twice. It leaves a refusal without a cause if ctx ends first.
+// life twice, and then the samples. It leaves a refusal without a cause if ctx ends first.
 func FindCauses(ctx context.Context, config Config, life Life, refusals []history.Refusal) {
 	c := &control{config: &config, life: life, steps: map[string]load.Step{}, seen: map[response]bool{}}
-	c.hasUsers = slices.ContainsFunc(refusals, func(r history.Refusal) bool { return r.OfUser })
-	for _, step := range config.Workload.Liveness(newView(ctx, &config, load.BeforeLoad)).Steps {
+	c.hasUsers = slices.ContainsFunc(refusals, func(r history.Refusal) bool { return r.OfUser || r.Sample != nil })
+	c.mayHaveQuota = slices.ContainsFunc(refusals, func(r history.Refusal) bool { return r.Status == http.StatusTooManyRequests })
+	if len(life.Requests) > 0 {
+		c.replay(ctx, refusals)
+	}
+	compareRates(ctx, config, refusals)
+	for _, r := range refusals {
+		config.Usual.addControl(r)
+	}
+}
+
+// replay sends the life at least once, because errors too may come with the state of an application.
+func (c *control) replay(ctx context.Context, refusals []history.Refusal) {
+	for _, step := range c.config.Workload.Liveness(newView(ctx, c.config, load.BeforeLoad)).Steps {
 		c.steps[step.Operation] = step
 	}
+	isOpen := func(r history.Refusal) bool { return r.Cause == "" && !r.NeedsRate() }
 	for _, isLast := range []bool{false, true} {
-		if !slices.ContainsFunc(refusals, func(r history.Refusal) bool { return r.Cause == "" }) {
+		if isLast && !slices.ContainsFunc(refusals, isOpen) {
 			return
 		}
 		if isLast { // the application may refuse by the clock, like an auction that has closed
-			wait.Sleep(ctx, life.Began+refusals[0].From-config.Elapsed())
+			wait.Sleep(ctx, c.life.Began+refusals[0].From-c.config.Elapsed())
 		}
 		c.sendAll(ctx)
 		if ctx.Err() != nil {
 			return
 		}
-		for i, r := range life.Requests {
+		for i, r := range c.life.Requests {
 			switch got := c.results[i]; got.outcome {
 			case served:
 				c.seen[response{operation: r.Operation}] = true
@@ -85,7 +103,7 @@ func FindCauses(ctx context.Context, config Config, life Life, refusals []histor
 			}
 		}
 		for i := range refusals {
-			if r := &refusals[i]; r.Cause == "" {
+			if r := &refusals[i]; isOpen(*r) {
 				c.judge(r, isLast)
 			}
 		}
@@ -115,12 +133,20 @@ func (c *control) contextOf(ctx context.Context, r Request) context.Context {
 	return ctx
 }
 
-// send waits for a rate limit, and looks for the leader, because only a decision of the application uses up its stock.
+// send waits for a rate limit, and looks for the leader, because only a decision of the application uses up its stock. Status 429 is
+// such a decision if it outlasts the limit.
 func (c *control) send(ctx context.Context, step load.Step, node int) result {
 	serving := c.config.Serving
+	began := c.config.Elapsed()
 	for others := 0; ; {
 		r := attempt(ctx, c.config, step, node)
+		_, hasQuota := c.hasQuota.Load(step.Operation)
 		switch {
+		case r.outcome == throttled && c.mayHaveQuota && (hasQuota || r.began-began > c.config.Limit+r.retryAfter):
+			c.hasQuota.Store(step.Operation, true)
+			r.outcome = declined
+			r.code = http.StatusTooManyRequests
+			return r
 		case r.outcome == throttled && wait.Sleep(ctx, max(r.retryAfter, c.config.Interval)):
 		case !r.isFinal() && others < len(serving) && ctx.Err() == nil:
 			others++
@@ -146,7 +172,7 @@ func (c *control) judge(r *history.Refusal, isLast bool) {
 	}
 	isExplained := acknowledged == 0 || math.Pow(1-stats.LowerBound(acknowledged, decided, rateConfidence), float64(r.Attempts)) > refusalOdds
 	r.Evidence = fmt.Sprintf("a cluster without faults acknowledged %d of its last %d attempts", acknowledged, decided)
-	if r.OfUser { // the others were served on both clusters
+	if r.OfUser || r.Sample != nil { // other requests were served on both clusters
 		isExplained = true
 		r.Evidence = "a cluster without faults refused it in that way too"
 	}

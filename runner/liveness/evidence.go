@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"chaosctl/cluster"
 	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
@@ -15,14 +16,14 @@ import (
 type evidence struct {
 	began time.Duration
 
-	mu          sync.Mutex // guards the fields below
-	isServed    map[string]bool
-	problems    map[string]history.Unserved // of required operations
-	declined    map[operationAt]bool        // true if the node has only declined it, and the description does not expect that
-	waits       []history.LivenessWait
-	servedAt    []time.Duration
-	servers     []int // of each success
-	hasRelapsed bool
+	mu       sync.Mutex                  // guards the fields below
+	servedBy map[string]int              // the last node that has served each operation
+	problems map[string]history.Unserved // of required operations
+	declined map[operationAt]bool        // true if the node has only declined it, and the description does not expect that
+	waits    []history.LivenessWait
+	servedAt []time.Duration
+	servers  []int    // of each success
+	relapsed []string // operations
 }
 
 type operationAt struct {
@@ -31,7 +32,7 @@ type operationAt struct {
 }
 
 func newEvidence(began time.Duration) *evidence {
-	return &evidence{began: began, isServed: map[string]bool{}, problems: map[string]history.Unserved{}, declined: map[operationAt]bool{}}
+	return &evidence{began: began, servedBy: map[string]int{}, problems: map[string]history.Unserved{}, declined: map[operationAt]bool{}}
 }
 
 // addResult takes the last attempt of a step.
@@ -44,7 +45,7 @@ func (e *evidence) addResult(step load.Step, r result) {
 	}
 	switch {
 	case r.outcome == served:
-		e.isServed[step.Operation] = true
+		e.servedBy[step.Operation] = r.node
 		e.servedAt = append(e.servedAt, r.ended)
 		e.servers = append(e.servers, r.node)
 	case r.outcome == skipped || !step.IsRequired:
@@ -67,16 +68,16 @@ func (e *evidence) addWait(w history.LivenessWait) {
 }
 
 // addRelapse notes a failure at a node that had served an earlier step.
-func (e *evidence) addRelapse() {
+func (e *evidence) addRelapse(operation string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.hasRelapsed = true
+	e.relapsed = append(e.relapsed, operation)
 }
 
-func (e *evidence) hasRelapse() bool {
+func (e *evidence) hasRelapse(operation string) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return e.hasRelapsed
+	return slices.Contains(e.relapsed, operation)
 }
 
 func (e *evidence) successes() []time.Duration {
@@ -85,10 +86,14 @@ func (e *evidence) successes() []time.Duration {
 	return slices.Clone(e.servedAt)
 }
 
-func (e *evidence) hasServed(operation string) bool {
+// lastServer returns cluster.AnyNode if no node has served an operation.
+func (e *evidence) lastServer(operation string) int {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return e.isServed[operation]
+	if node, isServed := e.servedBy[operation]; isServed {
+		return node
+	}
+	return cluster.AnyNode
 }
 
 func (e *evidence) hasServedAt(nodes []int) bool {
@@ -103,12 +108,18 @@ func (e *evidence) hasOpenWait() bool {
 	return slices.ContainsFunc(e.waits, func(w history.LivenessWait) bool { return !w.Served })
 }
 
+func (e *evidence) isWaitingFor(operation string) bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return slices.ContainsFunc(e.waits, func(w history.LivenessWait) bool { return !w.Served && w.Operation == operation })
+}
+
 func (e *evidence) finish(now time.Duration) history.LivenessCheck {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	check := history.LivenessCheck{Began: e.began, Ended: now, Served: slices.Sorted(maps.Keys(e.isServed)), Waits: e.waits}
+	check := history.LivenessCheck{Began: e.began, Ended: now, Served: slices.Sorted(maps.Keys(e.servedBy)), Waits: e.waits}
 	for _, operation := range slices.Sorted(maps.Keys(e.problems)) {
-		if !e.isServed[operation] {
+		if _, isServed := e.servedBy[operation]; !isServed {
 			check.Unserved = append(check.Unserved, e.problems[operation])
 		}
 	}

@@ -22,13 +22,12 @@ const (
 // insist repeats the operations that succeeded before the faults, and that the service has only declined since. A refusal that outlasts
 // the limit becomes a wait, whose cause FindCauses decides.
 func (c *check) insist(ctx context.Context, steps []load.Step) {
-	recovered, hasHadFault := c.config.Recovered()
-	if !hasHadFault || ctx.Err() != nil {
+	if !c.config.hasHadFault() || ctx.Err() != nil {
 		return
 	}
 	var retriers []*stepRetrier
 	for _, step := range steps {
-		for _, t := range c.refusers(step, max(recovered, c.period.began)) {
+		for _, t := range c.refusers(step, max(c.config.Recovered(), c.period.began)) {
 			retriers = append(retriers, c.newInsistingRetrier(t))
 		}
 	}

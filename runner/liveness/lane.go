@@ -36,7 +36,7 @@ func (l *lane) run(ctx context.Context, steps []load.Step) {
 		t := newStepRetrier(l.check, task{step, l.node}, l.from, l.candidates(step))
 		last, isServed := t.run(ctx)
 		if t.hasFailed && l.lastServer != cluster.AnyNode {
-			l.check.evidence.addRelapse()
+			l.check.evidence.addRelapse(step.Operation)
 		}
 		if !isServed {
 			l.survey(ctx, t, steps, i)

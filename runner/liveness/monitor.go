@@ -36,9 +36,9 @@ type Config struct {
 	IsBrief  bool          // as in load.Check
 	IsSparse bool          // periods are many and short: the first check begins later, and a failed one is not repeated
 	IsPaced  bool          // the interval also follows a success
-	// IsSurvey leaves out the checks during the load, which would disturb its measurements. It also leaves out the sample, because a
-	// survey raises its load until requests fail.
-	IsSurvey bool
+	IsSurvey bool          // no checks run during the load, which would disturb its measurements
+	// IsThorough makes a sample without a suspicion as large as one with it.
+	IsThorough bool
 
 	Elapsed func() time.Duration
 	// Owing returns the nodes that owe service now. Survivors returns those that would without the active faults.
@@ -47,14 +47,19 @@ type Config struct {
 	TakesSample func() bool
 	Record      func(history.LivenessCheck)
 	Known       Known
-	// Recovered returns when the last fault or restart of the cycle ended, and whether the cluster has had a fault at all.
-	Recovered func() (at time.Duration, hasHadFault bool)
+	Usual       Usual
+	// FirstFault returns when the first fault began, 0 on a reused cluster, or history.Unbounded.
+	FirstFault func() time.Duration
+	// Recovered returns when the last fault or restart of the cycle ended.
+	Recovered func() time.Duration
 	// ExpireLogins makes each client log in again at its next refusal.
 	ExpireLogins func()
 }
 
 // stateInterval is how soon a monitor notices that other nodes owe service.
 const stateInterval = 10 * time.Millisecond
+
+func (c *Config) hasHadFault() bool { return c.FirstFault() != history.Unbounded }
 
 // firstDelay spares short periods a check, which they could not fail. The limit still counts from their start.
 func (c *Config) firstDelay() time.Duration {
@@ -89,6 +94,7 @@ type Monitor struct {
 	period     period
 	hasGivenUp bool
 	refused    map[string]bool // the operations that have been declined for a whole limit
+	unreliable map[string]bool // those whose sample awaits its control
 	users      *users
 }
 
@@ -102,7 +108,10 @@ type period struct {
 
 // Start learns which node serves which operation. Call it before the first fault.
 func Start(ctx context.Context, config Config) *Monitor {
-	m := &Monitor{config: config, demands: make(chan demand), turn: make(chan struct{}, 1), refused: map[string]bool{}, users: newUsers()}
+	m := &Monitor{
+		config: config, demands: make(chan demand), turn: make(chan struct{}, 1),
+		refused: map[string]bool{}, unreliable: map[string]bool{}, users: newUsers(),
+	}
 	m.baseline = newBaseline(&m.config)
 	c := m.newCheck(ctx, load.BeforeLoad, period{})
 	if config.IsJudged {
@@ -240,7 +249,7 @@ func (m *Monitor) run(ctx context.Context, c *check, nodes func() []int, do func
 func (m *Monitor) newCheck(ctx context.Context, occasion load.Occasion, p period) *check {
 	now := m.config.Elapsed()
 	c := &check{
-		config: &m.config, baseline: m.baseline, requests: &m.requests, refused: m.refused, users: m.users, period: p,
+		config: &m.config, baseline: m.baseline, requests: &m.requests, refused: m.refused, unreliable: m.unreliable, users: m.users, period: p,
 		view: newView(ctx, &m.config, occasion), evidence: newEvidence(now), from: now,
 	}
 	if p.checkedAt == history.Never {

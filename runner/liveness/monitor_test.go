@@ -63,8 +63,8 @@ func TestWaitsAfterAFault(t *testing.T) {
 		"a node hangs":              {after(hangs, func(c call) bool { return c.node == 0 }), "order at 0 overdue total"},
 		"an operation stays broken": {after(500, orders), "order at 0 overdue, order at 1 overdue"},
 		"a read stays broken":       {after(503, func(c call) bool { return !orders(c) && c.node == 0 }), "browse at 0 overdue"},
-		"half of the requests fail": {
-			after(500, func(c call) bool { return orders(c) && c.node == 0 && c.since/latency%2 == 0 }), "order at 0 overdue",
+		"most requests fail": {
+			after(500, func(c call) bool { return orders(c) && c.node == 0 && c.since/latency%3 != 0 }), "order at 0 overdue",
 		},
 		"throttled for ever": {after(429, func(c call) bool { return orders(c) && c.node == 0 }), "order at 0 overdue"},
 		"another node leads": {
@@ -114,11 +114,10 @@ func TestDeclinedOperationIsUnserved(t *testing.T) {
 
 func TestSurveyIsLeftUndisturbed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newService(after(500, func(c call) bool { return orders(c) && c.number == 4 }))
+		s := newService(always(200))
 		config := s.config()
 		config.IsSurvey = true
 		m := Start(t.Context(), config)
-		s.faultAt = s.elapsed()
 		stop := m.Watch(t.Context())
 		time.Sleep(testLimit)
 		m.Await(t.Context())

@@ -34,9 +34,10 @@ type call struct {
 
 // service is an application with the operations order and browse, on two nodes. A function gives the status of each response.
 type service struct {
-	respond  func(call) int
-	began    time.Time
-	hasUsers bool
+	respond    func(call) int
+	began      time.Time
+	hasUsers   bool
+	isThorough bool
 
 	mu      sync.Mutex
 	counts  map[string]int
@@ -111,11 +112,13 @@ func (s *service) config() Config {
 	return Config{
 		Clients:  clients.Direct{Load: clients.New(clients.Config{Workload: workload, Clients: 1, Nodes: nodes, Elapsed: s.elapsed})},
 		Workload: workload, Nodes: nodes, Serving: both(), Known: Known{},
-		Limit: testLimit, IsJudged: true, Interval: 50 * time.Millisecond,
+		Limit: testLimit, IsJudged: true, IsThorough: s.isThorough, Interval: 50 * time.Millisecond,
 		Elapsed: s.elapsed, Owing: both, Survivors: both,
 		TakesSample:  func() bool { return true },
 		Record:       func(c history.LivenessCheck) { s.checks = append(s.checks, c) },
-		Recovered:    func() (time.Duration, bool) { return s.faultAt, true },
+		Usual:        Usual{},
+		FirstFault:   func() time.Duration { return s.faultAt },
+		Recovered:    func() time.Duration { return s.faultAt },
 		ExpireLogins: func() { s.logins++ },
 	}
 }

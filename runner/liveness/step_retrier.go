@@ -2,6 +2,7 @@ package liveness
 
 import (
 	"context"
+	"net/http"
 	"slices"
 	"time"
 
@@ -27,6 +28,7 @@ type stepRetrier struct {
 
 	hasProblem  bool // other than that of a node that does not lead
 	hasFailed   bool // other than by a refusal
+	isThrottled bool // the last failure had status 429
 	isRefused   bool // the last failure was a refusal
 	refusals    int
 	retryAfter  time.Duration // the longest so far
@@ -57,6 +59,11 @@ func (t *stepRetrier) run(ctx context.Context) (last result, isServed bool) {
 func (t *stepRetrier) record(last result) {
 	if t.wait.Served {
 		t.check.evidence.addResult(t.step, last)
+	}
+	if t.isThrottled && !t.wait.Served && t.step.HasUsers { // a control tells a quota from a slot that a fault has leaked
+		t.wait.Declined = true
+		t.wait.Status = http.StatusTooManyRequests
+		t.wait.Words = ""
 	}
 	if len(t.wait.Attempts) >= owed.MinAttempts && last.outcome != skipped {
 		t.check.evidence.addWait(t.wait)
@@ -160,10 +167,10 @@ func (t *stepRetrier) hasHadItsTime() bool {
 	return hasTriedEnough && until-t.wait.From-t.wait.Allowance >= patience
 }
 
-// isExcused reports whether a refusal ends the retries without a result. A single user may have used up a quota of its own.
+// isExcused reports whether a refusal ends the retries without a result. A throttled user is left to a check that insists.
 func (t *stepRetrier) isExcused(r result) bool {
 	if t.wait.OfUser {
-		return r.outcome == throttled || r.outcome == refused && r.isListed
+		return r.outcome == throttled && !t.insists || (r.outcome == refused || r.outcome == throttled) && r.isListed
 	}
 	return t.hasLostToOthers(r)
 }
@@ -201,8 +208,9 @@ func (t *stepRetrier) addFailure(r result) {
 		}
 	}
 	if r.outcome == declined {
-		t.addRefusal(r)
+		addRefusal(&t.wait, r)
 	}
+	t.isThrottled = r.outcome == throttled
 	t.hasProblem = t.hasProblem || !isByDesign
 	t.hasFailed = t.hasFailed || !isByDesign && r.outcome == failed
 	t.wait.Until = max(t.wait.Until, r.began)
@@ -216,14 +224,14 @@ func (t *stepRetrier) addFailure(r result) {
 	}
 }
 
-func (t *stepRetrier) addRefusal(r result) {
-	isFirst := t.wait.Status == 0
-	t.wait.Declined = true
-	t.wait.Status = r.code
+func addRefusal(w *history.LivenessWait, r result) {
+	isFirst := w.Status == 0
+	w.Declined = true
+	w.Status = r.code
 	if words := message.Normalize(r.problem); isFirst {
-		t.wait.Words = words
-	} else if words != t.wait.Words {
-		t.wait.Words = ""
+		w.Words = words
+	} else if words != w.Words {
+		w.Words = ""
 	}
 }
 

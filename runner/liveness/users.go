@@ -44,7 +44,6 @@ func (u *users) update(ended []history.Operation, steps []load.Step) {
 		switch {
 		case op.Outcome == history.OK:
 			delete(u.open, d)
-		case op.Code == http.StatusTooManyRequests:
 		case op.Outcome == history.Unknown && !op.Mismatch:
 			for _, step := range steps {
 				u.open[debt{op.Process, step.Operation}] = claim{node: op.Node, hasFailed: true}
@@ -104,31 +103,33 @@ func (c *check) awaitUser(ctx context.Context, d debt, step load.Step) bool {
 
 // insistsOnUsers reports whether a refusal of one user is suspect: it follows a fault, and the service accepts the operation from others.
 func (c *check) insistsOnUsers(operation string) bool {
-	_, hasHadFault := c.config.Recovered()
-	return hasHadFault && c.view.Occasion == load.AfterLoad && c.evidence.hasServed(operation) && !c.users.mayDecline[operation]
+	servesOthers := c.evidence.lastServer(operation) != cluster.AnyNode
+	return c.config.hasHadFault() && c.view.Occasion == load.AfterLoad && servesOthers && !c.users.mayDecline[operation]
 }
 
 // asUser returns a step whose attempts belong to one client. They do not overlap, as those of a real user would not. After a failure,
-// the user also does other work, such as filling the cart that a checkout needs.
+// the user also does other work, such as filling the cart that a checkout needs. It does not after status 429: that work would use up its
+// allowance.
 func asUser(step load.Step, client int) load.Step {
 	own := step
 	own.IsPatient = true
 	own.IsRequired = false
-	var isRepeated atomic.Bool
+	var needsWork atomic.Bool
 	own.Try = func(ctx context.Context, node int) load.Attempt {
 		ctx = load.WithClient(ctx, client)
-		if isRepeated.Swap(true) && step.Prepare != nil {
+		if needsWork.Load() && step.Prepare != nil {
 			step.Prepare(ctx, node)
 		}
-		return step.Try(ctx, node)
+		a := step.Try(ctx, node)
+		needsWork.Store(a.Code != http.StatusTooManyRequests)
+		return a
 	}
 	return own
 }
 
 // servesOtherUser reports whether a node accepts a step from the first client, after the spare user has failed it.
 func (c *check) servesOtherUser(ctx context.Context, step load.Step, node int) bool {
-	isSample := step.IsPatient // one success says nothing about it
-	return step.HasUsers && !isSample && !c.config.IsPaced && attempt(load.WithClient(ctx, 0), c.config, step, node).outcome == served
+	return step.HasUsers && !c.config.IsPaced && attempt(load.WithClient(ctx, 0), c.config, step, node).outcome == served
 }
 
 // debtorLike returns a node if it owes a step, or else cluster.AnyNode. It returns false if no node does.

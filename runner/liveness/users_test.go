@@ -68,7 +68,9 @@ func TestFailedUserMustSucceedAgain(t *testing.T) {
 		"it stays refused":         {hitUser(after(409, orders)), "order at 0 overdue declined 409 user"},
 		"refused at once":          {after(409, func(c call) bool { return orders(c) && c.user == 1 }), "order at 0 overdue declined 409 user"},
 		"a listed refusal":         {hitUser(always(listed)), ""},
-		"a rate limit":             {hitUser(always(429)), ""},
+		"a rate limit":             {hitUser(after(429, func(c call) bool { return orders(c) && c.since < testLimit/2 })), "order at 0 served user"},
+		"throttled for ever":       {hitUser(after(429, orders)), "order at 0 overdue declined 429 user"},
+		"throttled at once":        {after(429, func(c call) bool { return orders(c) && c.user == 1 }), "order at 0 overdue declined 429 user"},
 		"the spare user is broken": {after(500, func(c call) bool { return orders(c) && c.user == spareUser && c.node == 0 }), "order at 0 overdue user"},
 		"everybody is broken":      {after(500, func(c call) bool { return orders(c) && c.node == 0 }), "order at 0 overdue"},
 		"everybody breaks later": {

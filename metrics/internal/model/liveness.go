@@ -2,6 +2,7 @@ package model
 
 import (
 	"fmt"
+	"net/http"
 	"slices"
 	"time"
 
@@ -85,8 +86,12 @@ func outages(m *Model) []Wait {
 		return uncheckedOutages(m)
 	}
 	return owedWaits(m, func(w history.LivenessWait) bool {
-		if w.Declined {
-			return refusalOf(m, w.Operation, w.OfUser).Cause == history.RefusedByFault
+		cause := refusalOf(m, w).Cause
+		switch {
+		case w.Status == http.StatusTooManyRequests && !w.OfUser: // without a control, nothing suggests a quota
+			return cause != history.RefusedByLoad
+		case needsControl(w):
+			return cause == history.RefusedByFault
 		}
 		return !w.OfUser || !mayLackAccounts(m, w.Until)
 	})
@@ -109,6 +114,25 @@ func owedWaits(m *Model, counts func(history.LivenessWait) bool) (waits []Wait) 
 		}
 	}
 	return waits
+}
+
+// WithoutFault returns the operations of rows or of an application that ended before the first fault of the cluster. It leaves out the
+// probes of liveness checks, and the reads of a node that has served none: only the leader may serve those.
+func (m *Model) WithoutFault() (found []*history.Operation) {
+	if !m.HasRows() && m.Expectations.Family != history.Applications || len(m.Liveness) == 0 {
+		return nil
+	}
+	until := min(m.FaultlessUntil(), m.firstFault())
+	hasServedReads := map[int]bool{}
+	for i := range m.Operations {
+		op := &m.Operations[i]
+		isOfCheck := op.Probe && slices.ContainsFunc(m.Liveness, func(c history.LivenessCheck) bool { return op.ContainedIn(c.Began, c.Ended) })
+		if op.Invoked != history.Never && op.ContainedIn(0, until) && !isOfCheck {
+			found = append(found, op)
+		}
+		hasServedReads[op.Node] = hasServedReads[op.Node] || op.Kind == history.Read && isServed(op)
+	}
+	return slices.DeleteFunc(found, func(op *history.Operation) bool { return op.Kind == history.Read && !hasServedReads[op.Node] })
 }
 
 // responseShare is the part of the limit that an attempt at its very end gets for the response.
@@ -134,9 +158,14 @@ func owedPart(m *Model, w history.LivenessWait, d duty) (Wait, bool) {
 		attempts:    len(attempts),
 		status:      w.Status,
 		words:       w.Words,
+		node:        w.Node,
+		sample:      w.Sample,
 	}
-	if w.Declined {
-		wait.Control = refusalOf(m, w.Operation, w.OfUser).Evidence
+	if needsControl(w) {
+		wait.Control = refusalOf(m, w).Evidence
+	}
+	if w.Sample != nil {
+		wait.What += " reliably"
 	}
 	if w.Key != "" {
 		wait.What += " of " + w.Key

@@ -7,16 +7,20 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// LastingRefusals returns the operations that the service owed, and declined for longer than the limit. Those without a cause need a
-// control.
+// LastingRefusals returns the operations that the service owed, and declined or often failed for longer than the limit. Those without a
+// cause need a control.
 func LastingRefusals(m *Model) (refusals []history.Refusal) {
-	for _, w := range owedWaits(m, func(w history.LivenessWait) bool { return w.Declined }) {
-		isKnown := slices.ContainsFunc(refusals, func(r history.Refusal) bool { return r.Operation == w.Operation && r.OfUser == w.IsOfUser })
+	for _, w := range owedWaits(m, needsControl) {
+		r := history.Refusal{
+			Operation: w.Operation, From: w.From, Attempts: w.attempts, Status: w.status, Words: w.words, OfUser: w.IsOfUser, Sample: w.sample,
+		}
+		isKnown := slices.ContainsFunc(refusals, func(other history.Refusal) bool { return isSameRefusal(r, other) })
 		if isKnown || !w.exceeds(m.Expectations.MaxRecovery) {
 			continue
 		}
-		r := history.Refusal{Operation: w.Operation, From: w.From, Attempts: w.attempts, Status: w.status, Words: w.words, OfUser: w.IsOfUser}
-		if m.ExcusedUntil() > 0 {
+		if r.NeedsRate() {
+			r.Node = w.node
+		} else if m.ExcusedUntil() > 0 {
 			r.Cause = history.RefusedUnknown
 			r.Evidence = "the faults permitted a loss of data, which the operation may need"
 		}
@@ -25,10 +29,17 @@ func LastingRefusals(m *Model) (refusals []history.Refusal) {
 	return refusals
 }
 
-// refusalOf returns the zero value for an operation without a refusal.
-func refusalOf(m *Model, operation string, ofUser bool) history.Refusal {
+func needsControl(w history.LivenessWait) bool { return w.Declined || w.Sample != nil }
+
+// isSameRefusal reports whether one control decides two refusals.
+func isSameRefusal(a, b history.Refusal) bool {
+	return a.Operation == b.Operation && a.OfUser == b.OfUser && (a.Sample == nil) == (b.Sample == nil) && a.NeedsRate() == b.NeedsRate()
+}
+
+// refusalOf returns the zero value for a wait without a refusal.
+func refusalOf(m *Model, w history.LivenessWait) history.Refusal {
 	for _, r := range m.Refusals {
-		if r.Operation == operation && r.OfUser == ofUser {
+		if isSameRefusal(r, history.Refusal{Operation: w.Operation, OfUser: w.OfUser, Sample: w.Sample, Status: w.Status}) {
 			return r
 		}
 	}
@@ -56,7 +67,7 @@ func OnlyDeclined(m *Model) *history.Unserved {
 	}
 	for _, check := range m.Liveness {
 		for i, u := range check.Unserved {
-			isExplained := u.Listed || refusalOf(m, u.Operation, false).Cause == history.RefusedByLoad
+			isExplained := u.Listed || refusalOf(m, history.LivenessWait{Operation: u.Operation}).Cause == history.RefusedByLoad
 			if check.Began >= since && !isExplained {
 				return &check.Unserved[i]
 			}

@@ -25,10 +25,12 @@ type Wait struct {
 	IsRelapse   bool // the node had been read since the faults, and the wait counts from its next failure
 	IsFailover  bool // the others had to take over from a node that was down
 
-	hasTimeouts bool   // its requests failed slowly, so a short delay of each may explain it
-	attempts    int    // of an operation
-	status      int    // with which that was declined
-	words       string // as in history.LivenessWait
+	hasTimeouts bool            // its requests failed slowly, so a short delay of each may explain it
+	attempts    int             // of an operation
+	status      int             // with which that was declined
+	words       string          // as in history.LivenessWait
+	node        int             // the same
+	sample      *history.Sample // the same
 }
 
 func (w Wait) exceeds(limit time.Duration) bool { return w.Length()-w.Allowance > limit }
