@@ -109,7 +109,7 @@ func (s *sample) addLoad(operations []history.Operation) {
 		case !isAttemptOf(op, s.step) || !slices.Contains(s.nodes, op.Node):
 		case op.IsServerError():
 			s.doubt.addFailure(0)
-			if s.step.HasUsers && !s.check.config.IsPaced {
+			if s.step.HasUsers && !s.check.config.IsPaced && !op.Probe { // the history has the spare client for each request of a check
 				s.wait.Sample.Client = &op.Process
 			}
 		default:
