@@ -1,6 +1,7 @@
 package sqlstate
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -39,10 +40,18 @@ func WatchWrites(ctx context.Context, servers []Server) (*Writes, error) {
 // HasNew reports whether a client may have written since the last call. In PostgreSQL, only the first write of a transaction shows.
 func (w *Writes) HasNew(ctx context.Context) bool {
 	var counters strings.Builder
-	for _, s := range w.sessions {
-		if err := s.query(ctx, s.writes, func(row [][]byte) { fmt.Fprintf(&counters, "%s ", row[1]) }); err != nil {
-			w.err = err
+	add := func(row [][]byte) { fmt.Fprintf(&counters, "%s ", row[1]) }
+	for i, s := range w.sessions {
+		if s.query(ctx, s.writes, add) == nil {
+			continue
 		}
+		again, err := openSession(ctx, s.server, "") // a migration may end all other sessions
+		if err == nil {
+			s.close()
+			w.sessions[i] = again
+			err = again.query(ctx, s.writes, add)
+		}
+		w.err = cmp.Or(w.err, err)
 	}
 	earlier := w.counters
 	w.counters = counters.String()

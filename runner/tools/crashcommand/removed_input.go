@@ -23,7 +23,7 @@ type input struct {
 	outputs []string
 }
 
-var logFile = regexp.MustCompile(`(?i)(^|[/._-])logs?($|[/.])`)
+var logFile = regexp.MustCompile(`(?i)(^|[/._-])log(\.txt)?$`)
 
 // findInputs takes an undisturbed run, and the paths of the files that it has only read. A duplicate of one of those cannot get lost.
 func findInputs(v *versions, x *execution, unchanged []string) (inputs []input) {
@@ -60,6 +60,10 @@ func findInputs(v *versions, x *execution, unchanged []string) (inputs []input) 
 
 // unsavedInputs returns those that a run has removed, although no file has their content, and none of their outputs has anything new.
 func unsavedInputs(v *versions, inputs []input, c changes) []input {
+	isOld := map[workcopy.Content]bool{} // a backup of an output saves nothing
+	for name := range v.fresh {
+		isOld[v.old(name)] = true
+	}
 	isKept := map[workcopy.Content]bool{}
 	hasNew := map[string]bool{} // by name, and by pattern for the names that differ between runs
 	for name, content := range c {
@@ -67,7 +71,7 @@ func unsavedInputs(v *versions, inputs []input, c changes) []input {
 		if _, isUsual := v.fresh[name]; !isUsual {
 			name = filecall.Pattern(name)
 		}
-		hasNew[name] = hasNew[name] || content.Size > 0
+		hasNew[name] = hasNew[name] || content.Size > 0 && !isOld[content]
 	}
 	isSaved := func(output string) bool {
 		return hasNew[output] || c[output+"-wal"].Size > 0 || !v.old(output).Exists && hasNew[filecall.Pattern(output)]

@@ -69,9 +69,11 @@ func TestHiddenWritesGetFaults(t *testing.T) {
 		payOnMariaDB = accounts + "\nDELIMITER //\nCREATE FUNCTION pay(n int) RETURNS int BEGIN UPDATE accounts SET balance = balance + 5 WHERE id = n; RETURN 1; END//\n"
 		long         = `sql "WITH due (n) AS (VALUES $(seq -f '(%g),' 9000) (0)) UPDATE accounts SET balance = 0" || true`
 		errors       = "--fault server_error"
+		endSessions  = `sql "SELECT pg_terminate_backend(pid, 999) FROM pg_stat_activity WHERE datname = 'postgres' AND pid <> pg_backend_pid()"; `
 	)
 	runDatabaseCases(t, []databaseCase{
 		{"view", "postgres", pay + view, kills, "sql 'SELECT 1'; sql 'SELECT * FROM due'", fail, `after commit 1, "SELECT FROM due"`},
+		{"view after the end of all sessions", "postgres", pay + view, kills, endSessions + "sql 'SELECT * FROM due'", fail, "wrong data: accounts"},
 		{"condition in a transaction", "mariadb", payOnMariaDB, kills, "sql 'SELECT 1; BEGIN; SELECT 1 FROM DUAL WHERE pay(1); COMMIT'", fail, `after commit 1, "COMMIT"`},
 		{"error of a nested call", "postgres", pay, errors, "sql 'SELECT count(pay(1))' || true", fail, "reported success"},
 		{"error of a long statement", "postgres", accounts, errors, long, fail, "reported success"},

@@ -41,6 +41,7 @@ func TestRule(t *testing.T) {
 
 		{"input removed first", amounts, kill + sh(save+"set -e; f=a.in; test -e $f; "+add+"rm $f; echo $n | save sum"), fail, "a.in is gone before sum is saved"},
 		{"input removed last", amounts, sh(save + "set -e; f=a.in; test -e $f; " + add + "echo $n | save sum || exit; rm $f"), pass, ""},
+		{"input removed after a backup", amounts, kill + sh(save+"f=a.in; test -e $f || exit; "+add+"cp sum bak; rm $f; echo $n | save sum"), fail, "lost content: a.in"},
 		{"input emptied first", amounts, kill + sh(save+"f=a.in; test -s $f || exit; "+add+": >$f; echo $n | save sum"), fail, "lost content: a.in"},
 		{"input renamed and removed first", amounts, kill + sh(save+"f=taken; mv a.in $f || exit; "+add+"rm $f; echo $n | save sum"), fail, "lost content: a.in"},
 		{"second input removed first", amounts + "; seq 4 >b.in", kill + sh(save+"for f in $(ls *.in); do "+add+"rm $f; echo $n | save sum; done"), fail, "lost content: a.in"},
