@@ -14,7 +14,9 @@ import (
 	"chaosctl/cluster/disk/nodedisk"
 	"chaosctl/cluster/disk/simdisk"
 	"chaosctl/cluster/hook/callhook"
+	"chaosctl/cluster/hook/diskcalls"
 	"chaosctl/internal/linux/procs"
+	"chaosctl/metrics/history"
 )
 
 // Shared holds the disks and filters that the faults of one cluster use, and knows what was done with them. The zero value is
@@ -93,8 +95,8 @@ func (s *Shared) FailingRules(node int) int {
 	return 0
 }
 
-// Disk holds the directory of a node, and its power can be cut. It is a file system on a simulated drive, or else a model of what
-// the node has synced.
+// Disk holds the directory of a node, and its power can be cut. It is a file system on a simulated drive, a model of what
+// the node has synced, or both.
 type Disk struct {
 	disk nodedisk.Disk
 	cuts atomic.Int64
@@ -118,38 +120,66 @@ func checkMountsArePrivate() error {
 	return nil
 }
 
-// Disks gives each wanted node a disk of its own, and returns the disks by node. That needs lab.LocalFiles.
-// Unless CheckSimulatedDisks passes, the disks are models, which cannot be filled.
-// They are models, too, for a reproducer that has failed only on those.
+// Disks gives each wanted node a disk whose power can be cut, and returns the disks by node. That needs lab.LocalFiles.
+// The disk model follows each of them, unless a reproducer has failed only on the drive. They can be filled only if there are Drives.
 func (s Setup) Disks(ctx context.Context, wanted func(node int) bool) ([]*Disk, error) {
 	if s.Running {
 		return s.existingDisks(wanted)
 	}
-	create, err := s.diskMaker(ctx)
-	if err != nil {
-		return nil, err
+	hooks := s.hooks()
+	if hooks.Control.Filter != diskcalls.WithoutRules { // that control must lose no data, so it gets a blind model alone
+		drives, err := s.Drives(ctx, wanted)
+		if err != nil || drives != nil && hooks.Disk == history.DriveDisk {
+			return drives, err
+		}
 	}
-	created := make([]nodedisk.Disk, len(s.Nodes))
+	disks := make([]*Disk, len(s.Nodes))
+	for i, node := range s.Nodes {
+		if wanted(i) {
+			if err := os.MkdirAll(node.Dir, 0o755); err != nil {
+				return nil, err
+			}
+			d := s.diskOf(i)
+			d.disk = nodedisk.WithModel(d.disk, hooks.Node(i, node.Dir, node.WrapCommand), node.Dir)
+		}
+		disks[i] = s.Shared.disks[i]
+	}
+	return disks, nil
+}
+
+// Drives puts the directory of each wanted node on a simulated drive, and returns the disks by node. It returns nil unless
+// CheckSimulatedDisks passes, and for a reproducer that has failed only on the disk model.
+func (s Setup) Drives(ctx context.Context, wanted func(node int) bool) ([]*Disk, error) {
+	switch {
+	case s.hooks().Disk == history.ModelDisk || CheckSimulatedDisks() != nil:
+		return nil, nil
+	case s.Running:
+		return s.existingDisks(wanted)
+	case s.Shared.pool == nil:
+		pool, err := simdisk.NewPool(ctx)
+		if err != nil {
+			return nil, err
+		}
+		s.Shared.pool = pool
+		s.Cleanup(func(context.Context) error { pool.Close(); return nil })
+	}
+	created := make([]*simdisk.Disk, len(s.Nodes))
 	var group errgroup.Group
 	for i, node := range s.Nodes {
 		if s.Shared.disks[i] == nil && wanted(i) {
 			group.Go(func() (err error) {
 				if err = os.MkdirAll(node.Dir, 0o755); err == nil {
-					created[i], err = create(i)
+					created[i], err = s.Shared.pool.Create(node.Dir)
 				}
 				return err
 			})
 		}
 	}
-	err = group.Wait()
-	if s.Shared.disks == nil {
-		s.Shared.disks = map[int]*Disk{}
-	}
+	err := group.Wait()
 	disks := make([]*Disk, len(s.Nodes))
 	for i, disk := range created {
 		if disk != nil {
-			s.Shared.disks[i] = &Disk{disk: disk}
-			s.Cleanup(func(context.Context) error { return disk.Close() })
+			s.diskOf(i).disk = nodedisk.OnDrive(disk, s.Nodes[i].Dir)
 		}
 		disks[i] = s.Shared.disks[i]
 	}
@@ -168,31 +198,25 @@ func (s Setup) existingDisks(wanted func(node int) bool) ([]*Disk, error) {
 	return disks, nil
 }
 
-// diskMaker prefers the drive, which also sees io_uring and AIO.
-func (s Setup) diskMaker(ctx context.Context) (func(node int) (nodedisk.Disk, error), error) {
-	hooks, _ := Once(s, callhook.Key{}, callhook.Builder(s.Cleanup)) // it cannot fail
-	usesDrive := !hooks.PrefersModel && CheckSimulatedDisks() == nil
-	if !usesDrive {
-		return func(node int) (nodedisk.Disk, error) {
-			n := s.Nodes[node]
-			return nodedisk.OnModel(hooks.Node(node, n.Dir, n.WrapCommand), n.Dir), nil
-		}, nil
+// diskOf adds an empty Disk for a node that has none.
+func (s Setup) diskOf(node int) *Disk {
+	if s.Shared.disks == nil {
+		s.Shared.disks = map[int]*Disk{}
 	}
-	if s.Shared.pool == nil {
-		pool, err := simdisk.NewPool(ctx)
-		if err != nil {
-			return nil, err
-		}
-		s.Shared.pool = pool
-		s.Cleanup(func(context.Context) error { pool.Close(); return nil })
+	if s.Shared.disks[node] == nil {
+		d := &Disk{}
+		s.Shared.disks[node] = d
+		s.Cleanup(func(context.Context) error { return d.disk.Close() })
 	}
-	return func(node int) (nodedisk.Disk, error) {
-		disk, err := s.Shared.pool.Create(s.Nodes[node].Dir)
-		if err != nil {
-			return nil, err
-		}
-		return nodedisk.OnDrive(disk, s.Nodes[node].Dir), nil
-	}, nil
+	return s.Shared.disks[node]
+}
+
+func (s Setup) hooks() *callhook.Cluster {
+	hooks, err := Once(s, callhook.Key{}, callhook.Builder(s.Cleanup))
+	if err != nil { // the nodes have started without any
+		return &callhook.Cluster{}
+	}
+	return hooks
 }
 
 // Fill takes all free space of the disk, until the filler is closed. It returns how much that is.

@@ -64,7 +64,7 @@ func (s *nodeSet) exists() bool { return s.cluster != nil }
 func (s *nodeSet) create(configs []cluster.NodeConfig, cleanup *cleanupStack) error {
 	harness, err := injection.Build(injection.Blueprint{
 		Lab: s.plan.Lab, Server: s.plan.Server, Configs: configs, LogDir: s.plan.dir(),
-		Program: s.plan.Program, NextProgram: s.plan.NextProgram, Control: s.plan.Control, PrefersModel: s.plan.Disk == history.ModelDisk,
+		Program: s.plan.Program, NextProgram: s.plan.NextProgram, Control: s.plan.Control, Disk: s.plan.Disk,
 	})
 	if err != nil {
 		return err

@@ -25,8 +25,8 @@ type Blueprint struct {
 
 	Program, NextProgram string // as in fault.Setup
 
-	Control      callhook.Control // as in callhook.Cluster
-	PrefersModel bool
+	Control callhook.Control // as in callhook.Cluster
+	Disk    string           // likewise
 
 	// Caller is a further node in the network of the lab, which has no process. Only faults that SeesCaller accepts get it. It may be nil.
 	Caller *cluster.NodeConfig
@@ -42,7 +42,7 @@ func Build(b Blueprint) (*Harness, error) {
 	h.close = sync.OnceFunc(func() { close(h.closed) })
 	h.Hooks, _ = fault.Once(fault.Setup{Shared: &h.shared}, callhook.Key{}, callhook.Builder(h.addCleanup)) // it cannot fail
 	h.Hooks.Control = b.Control
-	h.Hooks.PrefersModel = b.PrefersModel
+	h.Hooks.Disk = b.Disk
 	h.addCleanup(h.undo)
 	return h, nil
 }

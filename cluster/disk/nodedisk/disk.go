@@ -101,7 +101,7 @@ func blindLimit(reason string) string {
 }
 
 // RingRefused is the limit of a result for which a node has run without the io_uring that it asked for.
-const RingRefused = "the disk model refused io_uring, so the node ran without it; the simulated drive allows it"
+const RingRefused = "the disk model refused io_uring, so the node ran without it"
 
 // keptLimit names a file that a power cut has left alone.
 func keptLimit(file string) string {

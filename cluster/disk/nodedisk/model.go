@@ -3,44 +3,50 @@ package nodedisk
 import (
 	"errors"
 	"io"
+	"sync/atomic"
 	"time"
 
 	"chaosctl/cluster/disk/durable"
 	"chaosctl/cluster/disk/simdisk"
 	"chaosctl/cluster/hook/callhook"
 	"chaosctl/cluster/hook/diskcalls"
+	"chaosctl/cluster/hook/filecall"
 	"chaosctl/metrics/history"
 )
 
 // modelled is an ordinary directory, whose node a model follows.
 type modelled struct {
-	model    *durable.Model
+	model    atomic.Pointer[durable.Model]
 	dir      string
 	hook     *callhook.Node
 	isHooked bool        // false in a control without the hook
 	cut      durable.Cut // of the last Freeze
 }
 
-// OnModel returns a disk for the directory of a node that has not started.
-func OnModel(hook *callhook.Node, dir string) Disk {
-	model := durable.New(dir)
-	return &modelled{model: model, dir: dir, hook: hook, isHooked: hook.FollowAll(model.Follow)}
+func onModel(hook *callhook.Node, dir string) *modelled {
+	d := &modelled{dir: dir, hook: hook}
+	d.model.Store(durable.New(dir))
+	d.isHooked = hook.FollowAll(func(e filecall.Effect, hasWaited bool) <-chan struct{} { return d.model.Load().Follow(e, hasWaited) })
+	return d
 }
 
+// reset begins a new model, after the drive below it was mounted again.
+func (d *modelled) reset() { d.model.Swap(durable.New(d.dir)).Close() }
+
 func (d *modelled) Sync() error {
-	d.model.Sync()
+	d.model.Load().Sync()
 	return nil
 }
 
 func (d *modelled) Arm() error {
-	d.model.Arm()
+	d.model.Load().Arm()
 	return nil
 }
 
 func (d *modelled) Freeze(patience time.Duration, cut durable.Cut) (release func(), err error) {
 	d.cut = cut
-	d.model.Freeze(patience)
-	return d.model.Thaw, nil
+	d.model.Load().Freeze(patience)
+	return d.model.Load().Thaw, nil
 }
 
 // Thaw leaves the calls waiting, because a kill ends their wait. A sync that went on now would count although it never runs.
@@ -48,11 +54,11 @@ func (d *modelled) Thaw() error { return nil }
 
 func (d *modelled) Restore(node int) (Outcome, error) {
 	if !d.isHooked {
-		d.model.Blind("the node ran without the hook on its calls")
+		d.model.Load().Blind("the node ran without the hook on its calls")
 	}
 	d.hook.NoteLoss()
 	keyed := findKeys(d.dir)
-	loss, err := d.model.Cut(d.cut)
+	loss, err := d.model.Load().Cut(d.cut)
 	o := Outcome{Facts: map[string]int64{history.DisksModelled: 1}}
 	if loss.Blindness != "" {
 		o.Facts[history.DisksUnseen] = 1
@@ -88,6 +94,6 @@ func (d *modelled) HasAborted() bool { return false }
 func (d *modelled) Drive() diskcalls.Drive { return nil }
 
 func (d *modelled) Close() error {
-	d.model.Close()
+	d.model.Load().Close()
 	return nil
 }

@@ -38,6 +38,7 @@ type Disk struct {
 
 	hasFailedWrites atomic.Bool // since it was mounted
 	failedSyncs     failedSyncs
+	failingRules    atomic.Int64 // those with an error that apply now
 }
 
 func (d *Disk) call(request drive.Request) (drive.Response, error) {
@@ -148,7 +149,13 @@ func (d *Disk) replaceDrive(request drive.Request) error {
 // Apply replaces the rule of the drive, until remove ends it. It outlasts power cuts.
 func (d *Disk) Apply(r drive.Rule) (remove func() (drive.Hits, error), err error) {
 	applied, err := d.call(drive.Request{Verb: drive.Apply, Rule: r})
+	endFailing := func() {}
+	if r.Errno != 0 {
+		d.failingRules.Add(1)
+		endFailing = sync.OnceFunc(func() { d.failingRules.Add(-1) })
+	}
 	return func() (drive.Hits, error) {
+		defer endFailing()
 		removed, err := d.call(drive.Request{Verb: drive.Remove, RuleID: applied.ID})
 		if r.Operation == drive.Write && r.Errno != 0 && removed.Hits.Affected > 0 {
 			d.hasFailedWrites.Store(true)
@@ -156,6 +163,9 @@ func (d *Disk) Apply(r drive.Rule) (remove func() (drive.Hits, error), err error
 		return removed.Hits, err
 	}, err
 }
+
+// MayHaveFailed reports whether the drive may have failed a write since it was mounted.
+func (d *Disk) MayHaveFailed() bool { return d.failingRules.Load() > 0 || d.hasFailedWrites.Load() }
 
 // Suspend ends the delays of the rule, and keeps rules from affecting requests until resume is called.
 func (d *Disk) Suspend() (resume func()) {

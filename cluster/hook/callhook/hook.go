@@ -18,8 +18,8 @@ type Key struct{}
 // Cluster holds the hooks of the nodes of one cluster. It is safe for concurrent use.
 type Cluster struct {
 	Control Control // set it before the first call of Node
-	// PrefersModel gives the nodes the disk model, also on a host with simulated drives.
-	PrefersModel bool
+	// Disk is history.ModelDisk or history.DriveDisk if power cuts must use that one, wherever the host has it.
+	Disk string
 
 	mu    sync.Mutex // guards nodes
 	nodes map[int]*Node

@@ -124,8 +124,8 @@ func (f filtered) Preflight(ctx context.Context, host lab.Host) error {
 
 // Prepare makes the disk operations of each node that may be affected wait for a decision.
 func (f filtered) Prepare(ctx context.Context, s fault.Setup) (_ fault.Injector, err error) {
-	if f.usesDrive() && !place.PrefersModel(s) && fault.CheckSimulatedDisks() == nil {
-		if f.disks, err = s.Disks(ctx, f.canBe); err != nil {
+	if f.usesDrive() {
+		if f.disks, err = s.Drives(ctx, f.canBe); err != nil {
 			return nil, err
 		}
 	}

@@ -111,9 +111,3 @@ func Hooks(s fault.Setup, canBe func(node int) bool) []*callhook.Node {
 	}
 	return hooks
 }
-
-// PrefersModel reports whether the nodes get the disk model, even if the host has simulated drives.
-func PrefersModel(s fault.Setup) bool {
-	hooks, _ := fault.Once(s, callhook.Key{}, callhook.Builder(s.Cleanup)) // it cannot fail
-	return hooks.PrefersModel
-}

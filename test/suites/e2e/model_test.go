@@ -7,11 +7,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
+	"chaosctl/runner/repeat"
 	"chaosctl/runner/reproducer"
 	"chaosctl/test/support/freeport"
 	"chaosctl/test/support/needs"
@@ -126,10 +128,37 @@ func TestCrashPointsFallBackToTheDrive(t *testing.T) {
 	}
 }
 
+// The drive alone keeps a rename whose directory was not synced, and the model alone is blind to the other habits.
+func TestPowerCutAsRootFindsTheBugsOfBothDisks(t *testing.T) {
+	t.Parallel()
+	needRoot(t)
+	for habit, disk := range map[string]string{
+		"wrong-directory": history.ModelDisk, "aio": history.DriveDisk, "needed-ring": history.DriveDisk, "own-listener": history.DriveDisk,
+	} {
+		t.Run(habit, func(t *testing.T) {
+			if habit != "wrong-directory" {
+				needs.Long(t)
+			}
+			if habit == "needed-ring" {
+				needs.Ring(t)
+			}
+			t.Parallel()
+			w := newHabitStore(t, newWorkspace(t, 0), habit)
+			args := []string{"run", "--system", "store.yaml", "--settle-timeout", "1s", "--schedule", "power_cut then power_cut"}
+			r := w.run(t, 0, args...)
+			r.wantStatus(t, 1)
+			if disks := repeat.CutOn(r.records(t)[0]); !slices.Equal(disks, []string{disk}) {
+				t.Errorf("the power was cut on %q, want the %s", disks, disk)
+			}
+			w.run(t, 0, append(args, "--set", "twin=careful")...).wantOutput(t, "PASS", "synced 1")
+		})
+	}
+}
+
 func TestFixCountsOnlyOnADiskThatHasFailed(t *testing.T) {
 	t.Parallel()
 	needRoot(t)
-	w := newHabitStore(t, newWorkspace(t, 0), "no-sync")
+	w := newHabitStore(t, newWorkspace(t, 0), "aio")
 	w.run(t, 0, "run", "--system", "store.yaml", "--fault", "power_cut", "--settle-timeout", "1s", "--cycles", "3", "--id", "bug").wantStatus(t, 1)
 	paths, _ := filepath.Glob(w.dir + "/runs/bug/*/*.yaml")
 	if len(paths) != 1 {
@@ -139,6 +168,7 @@ func TestFixCountsOnlyOnADiskThatHasFailed(t *testing.T) {
 		t.Fatalf("got %+v, %v", file, err)
 	}
 	fixed := strings.Replace(string(fileContent(t, "testdata/habits.py")), `sys.argv[3] == "careful"`, "True", 1)
+	fixed = strings.Replace(fixed, `habit == "aio"`, "False", 1) // so that the model could test it too
 	if err := os.WriteFile(w.dir+"/habits.py", []byte(fixed), 0o600); err != nil {
 		t.Fatal(err)
 	}
