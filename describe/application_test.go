@@ -45,6 +45,33 @@ invariants:
 	}
 }
 
+func TestInvariantThatCannotFailIsUndecided(t *testing.T) {
+	t.Parallel()
+	system, node := open(t, `node: {command: sleep 1}
+operations: {order: "PUT /{{.Key}}"}
+invariants:
+  misspelt: {request: GET /audit, result: .over_charged < 1}
+  query: {command: echo f, when: eventually}
+  count: {command: echo 3, when: eventually}
+  denial: {request: GET /false, when: eventually}
+  optional: {request: GET /audit, result: (.refunds // 0) < 1}
+  page: {request: GET /audit, when: eventually}
+  silent: {command: "test 1 = 1", when: eventually}
+  suite: {command: echo 3 passed, when: eventually, result: true}
+`, serve(t, func(w http.ResponseWriter, r *http.Request) {
+		fmt.Fprint(w, map[string]string{"/audit": `{"overcharged": 3}`, "/false": "false"}[r.URL.Path])
+	}))
+	for name, problem := range map[string]string{
+		"misspelt": "it compares null with a number", "query": `nothing judges its output "f"`, "count": "invariants.count.result",
+		"denial": "nothing judges", "optional": "", "page": "", "silent": "", "suite": "",
+	} {
+		e := system.(cycle.Auditor).Evaluate(t.Context(), node, name)
+		if e.Holds != (problem == "") || e.IsBroken() || !strings.Contains(e.Problem, problem) {
+			t.Errorf("%s: %+v", name, e)
+		}
+	}
+}
+
 func TestPermittedLossExcusesOnlyEarlierOperations(t *testing.T) {
 	t.Parallel()
 	system, node := open(t, `node: {command: sleep 1}

@@ -3,6 +3,7 @@ package describe
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -88,7 +89,7 @@ func (a auditor) callWithLists(n cluster.NodeConfig, since time.Time) request.Ca
 
 func (a auditor) evaluateCall(ctx context.Context, i invariantRequest, call request.Call) (history.Evaluation, request.Response) {
 	got, size := a.fetch(ctx, sender{session: a.session, client: a.state.pool().Reader}, i.Request, call)
-	e := a.evaluationOf(ctx, got, i.Condition() == "")
+	e := a.evaluationOf(ctx, i, got, i.Condition() == "")
 	e.Pages = size.pages
 	e.Items = size.items
 	return e, got
@@ -131,10 +132,13 @@ func (a auditor) fetch(ctx context.Context, from sender, r *request.Request, c r
 }
 
 // evaluationOf says what a response means for an invariant. With mustSucceed, an error status breaks it too.
-func (a auditor) evaluationOf(ctx context.Context, got request.Response, mustSucceed bool) history.Evaluation {
+func (a auditor) evaluationOf(ctx context.Context, i invariantRequest, got request.Response, mustSucceed bool) history.Evaluation {
 	shown := cmp.Or(strings.TrimSpace(got.Text), strings.TrimSpace(got.Stderr), got.Result.Body)
 	shown = a.redactor.LearnedText(shown[:min(len(shown), 2*maxShownResponse)]) // a secret that is cut would not be found later
 	e := history.Evaluation{Holds: got.IsOK(), Detail: clip.Head(shown, maxShownResponse)}
+	if e.Holds && i.Condition() == "" && hasAnswer(got) {
+		return history.Evaluation{Problem: fmt.Sprintf(unjudgedOutput, clip.Line(shown, maxShownAnswer), i.Path())}
+	}
 	isBroken := request.IsFailure(got.Rejection) || mustSucceed && request.IsFailure(got.Err())
 	if e.Holds || isBroken {
 		return e
@@ -147,8 +151,29 @@ func (a auditor) evaluationOf(ctx context.Context, got request.Response, mustSuc
 	return history.Evaluation{Error: failureOf(got.Result).Error()}
 }
 
+const (
+	unjudgedOutput = "nothing judges its output %q: add %s.result, such as . == 0, or result: true if success is all that counts"
+	maxShownAnswer = 60
+)
+
+// hasAnswer reports whether a successful response may say that an invariant is broken. A query that finds damage still exits with 0,
+// so that goes for any output of a command. An HTTP service has its status for that.
+func hasAnswer(got request.Response) bool {
+	text := strings.TrimSpace(got.Text)
+	if got.Header != nil {
+		return text == "false"
+	}
+	return text != "" && text != "true" && text != "null"
+}
+
 // Excuse implements cycle.Auditor.
 func (a auditor) Excuse(until time.Time) { a.ledger.excuse(until) }
+
+// EvaluateUnexcused is EvaluateWithOffenders, as if no loss were permitted of the operations since a time. No other evaluation may run.
+func (a auditor) EvaluateUnexcused(ctx context.Context, n cluster.NodeConfig, name string, since time.Time) history.Evaluation {
+	defer a.ledger.excuse(a.ledger.replaceExcuse(since))
+	return a.EvaluateWithOffenders(ctx, n, name)
+}
 
 // Rewind makes the evaluations see the operations as they were at the time of a crash point.
 func (a auditor) Rewind(to time.Time) { a.ledger.rewind(to) }

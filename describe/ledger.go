@@ -255,6 +255,14 @@ func (l *ledger) excuse(until time.Time) {
 	}
 }
 
+// replaceExcuse is excuse, but also for an earlier time than the last one, which it returns.
+func (l *ledger) replaceExcuse(until time.Time) (former time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	former, l.excused = l.excused, until
+	return former
+}
+
 // rewind hides the operations that began after a time, and makes those unknown that were in flight. It also ends all excuses.
 func (l *ledger) rewind(to time.Time) {
 	l.mu.Lock()

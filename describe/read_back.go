@@ -125,7 +125,7 @@ func (a auditor) readBackOne(ctx context.Context, n cluster.NodeConfig, i invari
 	}
 	leadsElsewhere := got.IsRedirect() && !got.IsListed()
 	isAboutData := got.WasSent() && !leadsElsewhere && got.Code != http.StatusUnauthorized && got.Code != http.StatusTooManyRequests
-	e := a.evaluationOf(ctx, got, isAboutData)
+	e := a.evaluationOf(ctx, i, got, isAboutData)
 	if e.IsBroken() && got.Rejection == nil {
 		e.Detail = strings.TrimSuffix(fmt.Sprintf("status %d: %s", got.Code, e.Detail), ": ")
 	}

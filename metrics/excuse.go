@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"chaosctl/internal/stdlib/each"
+	"chaosctl/metrics/harshness"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/model"
 )
@@ -72,6 +73,29 @@ func ExcusedUntil(h *history.History) time.Duration { return model.New(h).Excuse
 type excuseCounter struct {
 	counts map[string]int
 	notes  map[string]NoteKind
+	losses map[string]int // by their cause
+}
+
+// ExcusedLosses names the number of a finding that counts the changes which a service has lost, as it may without the guarantee durable.
+const ExcusedLosses = "excused_losses"
+
+// The causes of excused losses.
+const (
+	afterCrash = "after a crash"
+	afterStop  = "after a clean stop"
+	whileUp    = "while all nodes ran"
+)
+
+// causeOfLoss takes the harshest way in which a node of a cycle has ended.
+func causeOfLoss(r Record) string {
+	switch harshness.Of(r.FaultWindows...) {
+	case harshness.Running:
+		return whileUp
+	case harshness.Stop:
+		return afterStop
+	default:
+		return afterCrash
+	}
 }
 
 func (c *excuseCounter) add(r Record) {
@@ -90,6 +114,12 @@ func (c *excuseCounter) add(r Record) {
 		c.note("", text)
 	}
 	for _, f := range r.Findings {
+		if lost := int(f.Numbers[ExcusedLosses]); lost > 0 {
+			if c.losses == nil {
+				c.losses = map[string]int{}
+			}
+			c.losses[causeOfLoss(r)] += lost
+		}
 		if hint := hintOf(r, f); hint != "" {
 			c.note(AdviceNote, fmt.Sprintf("a missing statement would explain %s: %s", f.Checker, hint))
 		}
@@ -107,9 +137,21 @@ func (c *excuseCounter) note(kind NoteKind, text string) {
 
 func (c *excuseCounter) summarize(s *Summary) {
 	s.Excused = maps.Clone(c.counts)
+	if len(c.losses) > 0 {
+		s.AddNote("", describeLosses(c.losses))
+	}
 	for _, text := range slices.Sorted(maps.Keys(c.notes)) {
 		s.AddNote(c.notes[text], text)
 	}
+}
+
+func describeLosses(losses map[string]int) string {
+	parts := each.Map(slices.Sorted(maps.Keys(losses)), func(cause string) string { return fmt.Sprint(losses[cause], " ", cause) })
+	text := "durable: false has excused lost changes: " + strings.Join(parts, ", ")
+	if losses[afterStop] > 0 {
+		text += "; survives_stop: true forbids a loss at a stop"
+	}
+	return text
 }
 
 // DescribeExcused lists the counts of excused events. It returns "" if there are none.

@@ -13,6 +13,9 @@ const (
 	catchesUp   = "catches-up"
 	converges   = "converges"
 	failover    = "failover"
+
+	// SurvivesStop takes the place of durable in the findings of a service that has promised only that.
+	SurvivesStop = "survives-stop"
 )
 
 // promise is a guarantee with the event that tests it.
@@ -35,6 +38,7 @@ func promises(g history.Guarantees) []promise {
 	)
 	return []promise{
 		{durable, g.Durable, evidence.readAfterCrash, moreWrites},
+		{SurvivesStop, g.SurvivesStop && !g.Durable, evidence.readAfterStop, ""},
 		{synced, model.PromisesSync(g), evidence.readAfterPowerCut, ""},
 		{converges, g.Convergent, evidence.comparedCopies, moreWrites},
 		{catchesUp, g.CatchesUp, evidence.returnedBehind, longerFault},
@@ -142,6 +146,10 @@ func (e evidence) readAfterCrash(string) Exercise {
 		return Untested
 	}
 	return e.readBack()
+}
+
+func (e evidence) readAfterStop(name string) Exercise {
+	return exercise(e.model.WasStopped() && (e.readBack() == Exercised || e.judged(name) == Exercised), false)
 }
 
 func (e evidence) readAfterPowerCut(string) Exercise {

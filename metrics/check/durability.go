@@ -26,7 +26,7 @@ func ackedLostChecker() Checker {
 
 // ackedLost accepts any written value of a key; lostUpdate decides whether it is the right one.
 func ackedLost(n *model.Rows, end clusterRead) metrics.Finding {
-	gating, required := n.Expectations.Guarantees.Durable, n.Required
+	gating, required := n.Model.KeepsChanges(), n.Required
 	if end.Stage != history.AtFinal { // a write that returns was not lost
 		returned := map[int32]bool{}
 		for _, o := range finalReads(n).read {
@@ -65,14 +65,25 @@ func ackedLost(n *model.Rows, end clusterRead) metrics.Finding {
 
 // lost returns the finding about changes that no reading shows.
 func (c clusterRead) lost(m *model.Model, keys []string, format string, args ...any) metrics.Finding {
-	f := fail(m.Expectations.Guarantees.Durable, keys, format, args...)
+	f := fail(m.KeepsChanges(), keys, format, args...)
 	switch {
 	case len(c.unread) > 0:
 		f.Verdict, f.Reason = metrics.Inconclusive, fmt.Sprintf("%s that was read, and %s was not read in full", f.Reason, m.Roles.Labels(c.unread))
 	case m.MayHide(c.Checkpoint):
 		f.Verdict, f.Reason = metrics.Inconclusive, f.Reason+", but nodes with stale reads may store more than they show while others are away"
+	case !f.Gating:
+		f = withNumber(f, metrics.ExcusedLosses, len(keys))
 	}
 	return f
+}
+
+// blameStop names the guarantee on which the checkers of losses have rested, if that is not durable.
+func blameStop(h *history.History, findings []metrics.Finding) {
+	for i, f := range findings {
+		if g := h.Expectations.Guarantees; f.Guarantee == "durable" && f.Gating && g.SurvivesStop && !g.Durable {
+			findings[i].Guarantee = metrics.SurvivesStop
+		}
+	}
 }
 
 func underReplicatedChecker() Checker {

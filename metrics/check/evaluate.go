@@ -55,6 +55,7 @@ func EvaluateWith(checkers []Checker, h *history.History) (metrics.Verdict, []me
 	}
 	blameUnrecognizedMisses(h, findings)
 	blameSingleNode(h, findings)
+	blameStop(h, findings)
 	addHints(h, findings)
 	addAdvice(h, findings)
 	return metrics.MergeFindings(findings), findings

@@ -90,6 +90,10 @@ func invariant(m *model.Model, v history.Invariant) metrics.Finding {
 	if unanswered != nil {
 		return Inconclusive("it was not evaluated at %s before the next fault: %s", m.Roles.Label(unanswered.Node), unanswered.Error)
 	}
+	if v.Forgotten > 0 {
+		f := NotTested(fmt.Sprintf("durable: false allows the loss of %d acknowledged operations", v.Forgotten))
+		return withNumber(f, metrics.ExcusedLosses, v.Forgotten)
+	}
 	return Pass()
 }
 

@@ -32,5 +32,5 @@ func lostUpdate(n *model.Rows, end clusterRead) metrics.Finding {
 	if lost := keysWith(n, n.Best(end.read, floors), model.Older); len(lost) > 0 {
 		return end.lost(n.Model, lost, "%d of %d overwritten keys have an older value than their last acknowledged write on every node", len(lost), floors.Keys())
 	}
-	return withNumber(end.requireAll(pass(n.Expectations.Guarantees.Durable)), "overwritten_keys", floors.Keys())
+	return withNumber(end.requireAll(pass(n.Model.KeepsChanges())), "overwritten_keys", floors.Keys())
 }

@@ -149,7 +149,7 @@ func allowedAnomalies(_ *Cycle, a anomalies) metrics.Finding {
 }
 
 func lostAppends(c *Cycle, a anomalies) metrics.Finding {
-	gating := c.Expectations.Guarantees.Durable
+	gating := Shared(c, model.New).KeepsChanges()
 	lost := slices.DeleteFunc(a.Witnesses, func(w metrics.Witness) bool { return w.Anomaly != isolation.LostAppend })
 	switch {
 	case len(lost) > 0:

@@ -19,6 +19,10 @@ type Invariant struct {
 
 	Each string `json:"each,omitempty"` // the operation that it reads back, with one request for each acknowledged one
 	At   string `json:"at,omitempty"`   // the role that it asks; empty for those that serve
+
+	// Forgotten counts the acknowledged operations that it lacks at the end, as a service may that is not durable. It is 1 if the
+	// condition does not show which they are.
+	Forgotten int `json:"forgotten,omitempty"`
 }
 
 // Missing describes the operations that an Invariant could not read back.

@@ -24,6 +24,8 @@ type Guarantees struct {
 	Linearizable bool `json:"linearizable,omitempty"`  // each key behaves as one register (Herlihy and Wing, 1990)
 	// ReadYourWrites: a client finds its own writes on every node.
 	ReadYourWrites bool `json:"read_your_writes,omitempty"`
+	// SurvivesStop: a service that is not Durable still keeps its acknowledged changes when it is asked to shut down.
+	SurvivesStop bool `json:"survives_stop,omitempty"`
 	// Unsynced: a write may be acknowledged before it is on a disk, so a power cut may remove it.
 	Unsynced bool `json:"unsynced,omitempty"`
 	// ManualFailover: no other node takes over from a killed primary, so changes and replication may wait for its return.
@@ -48,7 +50,7 @@ func (g Guarantees) Has(word string) (isPromised, isKnown bool) {
 		"durable": g.Durable, "converges": g.Convergent, "catches-up": g.CatchesUp, "merges-fields": g.MergesFields,
 		"bounded": g.Bounded, "linearizable": g.Linearizable, "read-your-writes": g.ReadYourWrites,
 		"at-least-once": g.AtLeastOnce || g.ExactlyOnce, "exactly-once": g.ExactlyOnce, "ordered": g.Ordered,
-		"detects-corruption": g.DetectsCorruption,
+		"detects-corruption": g.DetectsCorruption, "survives-stop": g.SurvivesStop,
 	}[word]
 	return isPromised, isKnown
 }

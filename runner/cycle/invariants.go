@@ -1,6 +1,7 @@
 package cycle
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -35,6 +36,7 @@ type partialAuditor interface {
 // blamingAuditor is an Auditor that can also find Evaluation.Offenders, which takes time.
 type blamingAuditor interface {
 	EvaluateWithOffenders(ctx context.Context, n cluster.NodeConfig, invariant string) history.Evaluation
+	EvaluateUnexcused(ctx context.Context, n cluster.NodeConfig, invariant string, since time.Time) history.Evaluation
 }
 
 const (
@@ -147,7 +149,28 @@ func (a *audit) finish(ctx context.Context, isInOutage bool) error {
 	})
 	a.stop()
 	a.evaluateUntil(ctx, holdsAlways, limit, func(e history.Evaluation) bool { return e.Error == "" || isInOutage })
+	if !isInOutage {
+		a.countForgotten(ctx)
+	}
 	return a.nodes.checkExits()
+}
+
+// countForgotten records what a service without the guarantee durable has really lost, so that the result can say what it has excused.
+func (a *audit) countForgotten(ctx context.Context) {
+	blaming, canBlame := a.auditor.(blamingAuditor)
+	if !canBlame || a.plan.Settings.Guarantees.Durable || a.rec.excusedUntil.Load() == 0 {
+		return
+	}
+	for i, v := range a.auditor.Invariants() {
+		nodes := a.nodesOf(v)
+		if !v.ReadsBack() || len(nodes) == 0 {
+			continue
+		}
+		if e := blaming.EvaluateUnexcused(ctx, a.nodes.node(nodes[0]).Config(), v.Name, a.rec.started); v.MissesData(e) {
+			missing := cmp.Or(e.Missing, e.Offenders, &history.Missing{Count: 1})
+			a.rec.withHistory(func(h *history.History) { h.Invariants[i].Forgotten = missing.Count })
+		}
+	}
 }
 
 // evaluateUntil repeats the selected invariants at each node until they are decided, at most for a limit.

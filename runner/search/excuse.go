@@ -43,10 +43,12 @@ func excuseOf(s *service, f fault.Fault) excuse {
 	dropsUnsynced := cutsPower || mayRemount
 	mayEndProcess := f.Spec.ConflictKey == processKey || mayRemount
 	switch {
-	case isKnown, losesDisks, s.Guarantees.Unsynced && dropsUnsynced:
+	case isKnown, losesDisks, s.Guarantees.Unsynced && dropsUnsynced, survivesOnlyStops(s) && isAmongKinds(harshness.Stop.Ending()):
 		return ownExcuse
 	case !s.Guarantees.Durable && mayEndProcess:
 		return crashExcuse
 	}
 	return noExcuse
 }
+
+func survivesOnlyStops(s *service) bool { return s.Guarantees.SurvivesStop && !s.Guarantees.Durable }

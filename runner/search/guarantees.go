@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"chaosctl/faults/fault"
+	"chaosctl/metrics"
+	"chaosctl/metrics/harshness"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/owed"
 	"chaosctl/metrics/profile"
@@ -63,6 +65,9 @@ func addGuaranteeTests(s *service) {
 		onData("rejoins-after-data-loss", setup{}, s.kindFor(fault.OnRejoin), "any")
 	}
 	for _, k := range s.kinds {
+		if survivesOnlyStops(s) && k.Spec.Name == harshness.Stop.Ending() {
+			onData(metrics.SurvivesStop, setup{}, k, "any")
+		}
 		if guarantee := k.Spec.Needs.Promise; guarantee != "" { // it is offered only to a system that gives the guarantee
 			onData(guarantee, setup{}, k, "any")
 		}

@@ -23,6 +23,7 @@ type word struct {
 func words(g *history.Guarantees) []word {
 	return []word{
 		{"durable", "", &g.Durable, "an acknowledged write is on the disks of a quorum"},
+		{"survives-stop", "", &g.SurvivesStop, "without durable: a crash may lose acknowledged changes, but a clean stop loses none"},
 		{"converges", "", &g.Convergent, "connected nodes end up with equal contents"},
 		{"catches-up", "", &g.CatchesUp, "a node that was away gets the changes that it missed"},
 		{"merges-fields", "", &g.MergesFields, "concurrent updates of different fields of a row both survive"},

@@ -11,12 +11,13 @@ import (
 const compareFunction = "_checked_compare"
 
 // ErrUnlikeTypes ends the error of a comparison that CompileStrict refuses.
-var ErrUnlikeTypes = errors.New("select one number, or use tonumber or length")
+var ErrUnlikeTypes = errors.New("select one number, or use tonumber or length; give a field that may be absent a default, as in (.count // 0)")
 
 // CompileStrict is Compile for a program whose comparisons must not be decided by types alone.
 //
-// jq puts every string, array and object after every number. So ".balance >= 0" is true of {"balance": "-5.00"}, and could never
-// fail. gojq cannot redefine operators, so that program becomes "_checked_compare(.balance; 0) >= 0", which ends with an error.
+// jq puts null before every number, and every string, array and object after. So ".balance >= 0" is true of {"balance": "-5.00"}, and
+// ".misspelt < 1" of any object. Neither could fail. gojq cannot redefine operators, so the first program becomes
+// "_checked_compare(.balance; 0) >= 0", which ends with an error.
 func CompileStrict(text string, variables ...string) *Program {
 	return compile(text, variables, func(query *gojq.Query) (*gojq.Code, error) {
 		visitQueries(reflect.ValueOf(query), checkOrdering)
@@ -57,19 +58,20 @@ func checkOrdering(q *gojq.Query) {
 
 // checkedCompare returns the result of gojq.Compare, or an error.
 func checkedCompare(_ any, sides []any) any {
-	for i, side := range sides {
-		if gojq.TypeOf(sides[1-i]) == "number" && isUnlikeNumber(side) {
-			return fmt.Errorf("it compares the %s %.60s with a number: %w", gojq.TypeOf(side), Encode(side), ErrUnlikeTypes)
-		}
+	left, right := gojq.TypeOf(sides[0]), gojq.TypeOf(sides[1])
+	if left != right || left == "null" {
+		return fmt.Errorf("it compares %s with %s: %w", describeValue(sides[0]), describeValue(sides[1]), ErrUnlikeTypes)
 	}
 	return gojq.Compare(sides[0], sides[1])
 }
 
-// isUnlikeNumber is false for null and "". They stand for an absent number, such as an optional field or the minimum of an empty table.
-func isUnlikeNumber(value any) bool {
-	switch value.(type) {
-	case string, []any, map[string]any:
-		return value != ""
+func describeValue(value any) string {
+	switch kind := gojq.TypeOf(value); kind {
+	case "null":
+		return kind
+	case "number":
+		return "a number"
+	default:
+		return fmt.Sprintf("the %s %.60s", kind, Encode(value))
 	}
-	return false
 }

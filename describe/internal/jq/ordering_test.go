@@ -1,8 +1,8 @@
 package jq_test
 
 import (
+	"errors"
 	"reflect"
-	"strings"
 	"testing"
 
 	"chaosctl/describe/internal/jq"
@@ -15,9 +15,14 @@ func TestStrictProgramRefusesAnOrderOfTypes(t *testing.T) {
 		`all(.[]; 0 <= .balance)`:         `[{"balance": "-5.00"}]`,
 		`def some: .items > 0; some`:      `{"items": []}`,
 		`if true then {a: (. < 5)}.a end`: `{"count": 1}`,
+		`.misspelt < 1`:                   `{"count": 3}`,
+		`map(.misspelt) | max <= 1`:       `[{"count": 3}]`,
+		`.spent <= .limit`:                `{}`,
+		`.ended >= "2020"`:                `{"ended": null}`,
+		`. > -1`:                          `""`,
 	} {
 		got, err := jq.CompileStrict(program).Run(t.Context(), input, nil)
-		if err == nil || !strings.Contains(err.Error(), "with a number") {
+		if !errors.Is(err, jq.ErrUnlikeTypes) {
 			t.Errorf("%s on %s: got %v and the error %v", program, input, got, err)
 		}
 	}
@@ -26,7 +31,7 @@ func TestStrictProgramRefusesAnOrderOfTypes(t *testing.T) {
 func TestStrictProgramKeepsOtherComparisons(t *testing.T) {
 	t.Parallel()
 	const program = `.[] as $a | $a < .[], $a <= .[], $a > .[], .[] >= .[], nan < 1, [path(.[] | select(. > $a))]`
-	for _, input := range []string{`[-1, 0, 0.5, 12345678901234567890123, null, false, ""]`, `["a", "b", [1], [2], {}, null]`} {
+	for _, input := range []string{`[-1, 0, 0.5, 12345678901234567890123]`, `["a", "b", ""]`, `[[1], [2], []]`} {
 		want, err := jq.Compile(program).Run(t.Context(), input, nil)
 		if err != nil {
 			t.Fatal(err)

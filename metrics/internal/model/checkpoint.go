@@ -153,7 +153,7 @@ func (m *Model) MayHide(c Checkpoint) bool {
 // MustShow reports whether some node must show each acknowledged change at a checkpoint.
 func (m *Model) MustShow(c Checkpoint) bool {
 	hasCrashed := m.find(down, func(d *condition) bool { return d.at <= c.At }) != nil
-	return !m.MayHide(c) && (m.promised.Durable || !hasCrashed)
+	return !m.MayHide(c) && (m.KeepsChanges() || !hasCrashed)
 }
 
 // SyncsFrom returns from when nothing kept a node from receiving changes, or Unbounded.

@@ -31,7 +31,7 @@ func (m *Model) forgetsUntil(c *condition) time.Duration {
 	switch {
 	case c.state == lossy && (isRollback || !m.promised.CatchesUp):
 		return c.at
-	case c.state != down || m.promised.Durable:
+	case c.state != down || m.promised.Durable || m.promised.SurvivesStop && c.isStop():
 		return history.Never
 	case c.fault.Disk == history.DiskGone:
 		return c.at

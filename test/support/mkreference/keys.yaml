@@ -119,6 +119,7 @@
     - [failover, "`false`", "writes continue while any one node is dead"]
     - [consistency, "`eventual`", "`linearizable` if each key acts as one register; needs `read`"]
     - [read_your_writes, "`false`", "a client sees its own changes on every node"]
+    - [survives_stop, "`false`", "with `durable: false`: a crash may lose acknowledged changes, but a clean stop loses none"]
     - [restart_after_disk_error, "`false`", "weakens the checks: after an error of its disk, a node may refuse requests until it is restarted"]
     - [stale_reads, "`false`", "weakens the checks: a node may show a change late, although it has acknowledged it"]
     - [merges_fields, "`false`", "concurrent updates of different fields of a row both survive; only for systems in Go"]
