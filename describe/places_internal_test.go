@@ -134,6 +134,9 @@ func variablesOf(rules request.Rules) string {
 // describeRequest returns a description that has a request with some keys in a place.
 func describeRequest(rules request.Rules, keys map[string]string, otherPort string) string {
 	var pairs []string
+	if rules.Place == request.Invariant && keys["request"]+keys["result"]+keys["expect"] == "" {
+		pairs = append(pairs, "result: true") // something must judge the output
+	}
 	if rules.Place == request.Swap && keys["mismatch"] == "" {
 		pairs = append(pairs, "mismatch: [123]") // a command has no default
 	}
