@@ -18,7 +18,7 @@ import (
 // that they really open.
 type bindings struct {
 	*service
-	text          string // of the description, without comments and with the values of its vars
+	text          string // see effectiveText
 	resolvesNames bool
 }
 
@@ -26,13 +26,18 @@ type bindings struct {
 func bindingOf(d *Definition, s *service, node int) (system.Binding, error) {
 	b := bindings{
 		service:       s,
-		text:          withVars(regexp.MustCompile(`(?m)(^|\s)#.*$`).ReplaceAllString(d.text, ""), s.topology.common.Vars),
+		text:          effectiveText(d, s.topology),
 		resolvesNames: d.Traffic.Names != nil && *d.Traffic.Names,
 	}
 	if err := b.checkService(); err != nil {
 		return system.Binding{}, d.redact(err)
 	}
 	return b.of(node)
+}
+
+// effectiveText returns the description without its comments, and with the values of its vars.
+func effectiveText(d *Definition, t *topology) string {
+	return withVars(regexp.MustCompile(`(?m)(^|\s)#.*$`).ReplaceAllString(d.text, ""), t.common.Vars)
 }
 
 // withVars replaces each {{.Vars.NAME}} by its value. It appends the values too, because a template may pass them to functions.

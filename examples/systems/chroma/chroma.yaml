@@ -22,4 +22,4 @@ read_all:
   body: '{"include": ["documents", "embeddings"]}' # the embeddings make it open the vector index
   result: "[.ids, .documents] | transpose | map({key: .[0], value: .[1]})"
 
-defaults: {nodes: 1, max_recovery: 20s}
+defaults: {max_recovery: 20s}

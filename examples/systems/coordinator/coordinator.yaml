@@ -22,5 +22,3 @@ lock:
     result: .token
   renew: POST /renew?lock={{.Key}}&owner={{.Owner}}&ttl_ms={{.TTL.Milliseconds}}
   release: POST /release?lock={{.Key}}&owner={{.Owner}}
-
-defaults: {nodes: 1}

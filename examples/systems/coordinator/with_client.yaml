@@ -8,5 +8,3 @@ watch:
   position: {method: position}
 lock:
   ttl: 1s
-
-defaults: {nodes: 1}

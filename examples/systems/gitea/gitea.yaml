@@ -52,4 +52,4 @@ invariants:
     request: GET /api/v1/repos/{{.Values.repo}}/branches/{{.Key}}
     result: .commit.id == $operation.values.commit
 
-defaults: {nodes: 1, writes: 30, concurrency: 3, max_recovery: 1m}
+defaults: {writes: 30, concurrency: 3, max_recovery: 1m}

@@ -9,4 +9,3 @@ node:
 client: {command: /usr/bin/python3 client.py, timeout: 5s, routing: direct}
 
 guarantees: {consistency: linearizable}
-defaults: {nodes: 1}

@@ -8,5 +8,3 @@ node:
 write: {request: "PUT /{{.Key}}", body: "{{.Value}}"}
 delete: DELETE /{{.Key}}
 read_all: GET /
-
-defaults: {nodes: 1}

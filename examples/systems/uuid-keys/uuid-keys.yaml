@@ -7,5 +7,3 @@ node:
   command: python3 service.py {{.Host}} {{.Port}} {{.Vars.synchronous}}
 write: {request: "PUT /documents/{{uuid .Key}}", body: "{{.Value}}"}
 read: GET /documents/{{uuid .Key}}
-
-defaults: {nodes: 1}
