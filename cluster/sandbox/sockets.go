@@ -1,13 +1,20 @@
 package sandbox
 
 import (
+	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"math"
 	"net"
 	"slices"
+	"time"
 
 	"github.com/vishvananda/netlink"
+	"github.com/vishvananda/netlink/nl"
 	"golang.org/x/sys/unix"
+
+	"chaosctl/internal/linux/procs"
 )
 
 // tcpSockets lists the TCP sockets of the calling thread's namespace. IPv6 sockets count, because they also carry IPv4.
@@ -30,14 +37,48 @@ func isConnected(s *netlink.Socket) bool {
 	return !slices.Contains(idle, s.State) && !isClosedOrphan
 }
 
-// destroySocket removes a socket from the calling thread's namespace. The kernel may send a reset for it.
+// destroySocket removes a socket from the calling thread's namespace. The kernel may send a reset for it. It does not use
+// netlink.SocketDestroy, which lacks IPv6.
 func destroySocket(s *netlink.Socket) error {
-	local := &net.TCPAddr{IP: s.ID.Source, Port: int(s.ID.SourcePort)}
-	remote := &net.TCPAddr{IP: s.ID.Destination, Port: int(s.ID.DestinationPort)}
-	if err := netlink.SocketDestroy(local, remote); err != nil && !errors.Is(err, unix.ENOENT) {
-		return fmt.Errorf("destroy the socket from %v to %v: %w", local, remote, err)
+	const anyState, noCookie = math.MaxUint32, math.MaxUint64
+	address := func(ip net.IP) []byte {
+		if s.Family == unix.AF_INET {
+			return append(slices.Clone(ip.To4()), make([]byte, net.IPv6len-net.IPv4len)...)
+		}
+		return ip.To16()
+	}
+	message := []byte{s.Family, unix.IPPROTO_TCP, 0, 0} // struct inet_diag_req_v2 of sock_diag(7)
+	message = binary.NativeEndian.AppendUint32(message, anyState)
+	message = binary.BigEndian.AppendUint16(message, s.ID.SourcePort)
+	message = binary.BigEndian.AppendUint16(message, s.ID.DestinationPort)
+	message = slices.Concat(message, address(s.ID.Source), address(s.ID.Destination))
+	message = binary.NativeEndian.AppendUint32(message, s.ID.Interface)
+	message = binary.NativeEndian.AppendUint64(message, noCookie)
+	request := nl.NewNetlinkRequest(nl.SOCK_DESTROY, unix.NLM_F_ACK)
+	request.AddRawData(message)
+	if _, err := request.Execute(unix.NETLINK_INET_DIAG, 0); err != nil && !errors.Is(err, unix.ENOENT) {
+		return fmt.Errorf("destroy the socket from port %d to port %d of %v: %w", s.ID.SourcePort, s.ID.DestinationPort, s.ID.Destination, err)
 	}
 	return nil
+}
+
+// Clear frees the ports of a node whose cluster has ended, so that the next one starts as on a new host. It kills the processes that
+// commands have left there, and destroys the sockets that no process holds, such as those in TIME_WAIT. A kernel without
+// CONFIG_INET_DIAG_DESTROY keeps those sockets.
+func (n *Network) Clear(ctx context.Context, node int) error {
+	const killTimeout = 5 * time.Second
+	if _, err := procs.KillAll(killTimeout, func(pid int) bool { return procs.NetworkOf(pid) == n.nodes[node].inode }); err != nil {
+		return fmt.Errorf("end the processes that are left at node %d: %w", node, err)
+	}
+	return n.Do(context.WithoutCancel(ctx), node, func() error {
+		sockets, _ := tcpSockets()
+		for _, s := range sockets {
+			if s.INode == 0 && destroySocket(s) != nil {
+				break // a server that minds says so at its start
+			}
+		}
+		return nil
+	})
 }
 
 // portPair identifies a TCP connection between two nodes.

@@ -104,10 +104,30 @@ func accepts(l procs.Listener, to netip.AddrPort) bool {
 	return l.Address.Port() == to.Port() && (bound.IsUnspecified() || bound == to.Addr().Unmap())
 }
 
+// preferredSlots returns all slots in a random order, but those with sockets of an earlier cluster last.
+func preferredSlots() []int {
+	closing := make([]int, slots)
+	for _, socket := range procs.ClosingTCP() {
+		port := int(socket.Address.Port())
+		if host := socket.Address.Addr(); host.Is4() {
+			ip := host.As4()
+			if slot := int(ip[2])*slotsPerSubnet + int(ip[3]) - 1; 0 <= slot && slot < slots && (endpoint{slot: slot}).host() == host {
+				closing[slot]++
+			}
+		}
+		if firstPort <= port && port < firstPort+slots*portsPerSlot {
+			closing[(port-firstPort)/portsPerSlot]++
+		}
+	}
+	all := rand.Perm(slots)
+	slices.SortStableFunc(all, func(a, b int) int { return closing[a] - closing[b] })
+	return all
+}
+
 func claimEndpoints(ctx context.Context, claims *claim.Set, service system.Kind, nodes int) ([]endpoint, error) {
 	listeners := procs.TCPListeners()
 	var claimed []endpoint
-	for _, slot := range rand.Perm(slots) {
+	for _, slot := range preferredSlots() {
 		if len(claimed) == nodes {
 			return claimed, nil
 		}

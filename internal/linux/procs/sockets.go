@@ -46,6 +46,15 @@ func TCPListeners() []Listener {
 	return slices.Concat(tcpListeners(unix.AF_INET, "tcp"), tcpListeners(unix.AF_INET6, "tcp6"))
 }
 
+// ClosingTCP returns the local ends of the connections in FIN_WAIT2 or TIME_WAIT, which block a listener without SO_REUSEADDR. It
+// returns none if the kernel lacks sock_diag(7).
+func ClosingTCP() []Listener {
+	const states = 1<<unix.BPF_TCP_FIN_WAIT2 | 1<<unix.BPF_TCP_TIME_WAIT
+	v4, _ := tcpSockets(unix.AF_INET, states)
+	v6, _ := tcpSockets(unix.AF_INET6, states)
+	return append(v4, v6...)
+}
+
 // Holders returns a process for each listener that one of the matching processes has open.
 func Holders(listeners []Listener, matches func(pid int) bool) map[Listener]int {
 	if len(listeners) == 0 {
@@ -67,14 +76,21 @@ func Holders(listeners []Listener, matches func(pid int) bool) map[Listener]int 
 }
 
 // tcpListeners asks sock_diag(7) if the kernel has it. The table in /proc takes milliseconds, even without connections.
-func tcpListeners(family byte, table string) (found []Listener) {
-	const listening = 10 // TCP_LISTEN
-	query := binary.NativeEndian.AppendUint32([]byte{family, unix.IPPROTO_TCP, 0, 0}, 1<<listening)
+func tcpListeners(family byte, table string) []Listener {
+	if found, ok := tcpSockets(family, 1<<unix.BPF_TCP_LISTEN); ok {
+		return found
+	}
+	return readListeners(ownDir, table)
+}
+
+// tcpSockets returns the sockets in a set of states.
+func tcpSockets(family byte, states uint32) (found []Listener, ok bool) {
+	query := binary.NativeEndian.AppendUint32([]byte{family, unix.IPPROTO_TCP, 0, 0}, states)
 	request := nl.NewNetlinkRequest(nl.SOCK_DIAG_BY_FAMILY, unix.NLM_F_DUMP)
 	request.AddRawData(append(query, make([]byte, querySize-len(query))...))
 	answers, err := request.Execute(unix.NETLINK_INET_DIAG, nl.SOCK_DIAG_BY_FAMILY)
 	if err != nil || slices.ContainsFunc(answers, func(a []byte) bool { return len(a) < answerSize }) {
-		return readListeners(ownDir, table)
+		return nil, false
 	}
 	for _, a := range answers {
 		address := netip.AddrFrom16([16]byte(a[8:])).Unmap()
@@ -85,7 +101,7 @@ func tcpListeners(family byte, table string) (found []Listener) {
 			Address: netip.AddrPortFrom(address, binary.BigEndian.Uint16(a[4:])), inode: strconv.Itoa(int(binary.NativeEndian.Uint32(a[68:]))),
 		})
 	}
-	return found
+	return found, true
 }
 
 // ListenersOf returns those of some processes.
