@@ -105,6 +105,7 @@ type Record struct {
 	Reached   []string `json:"reached,omitempty"` // as in history.CycleInfo
 
 	Profile *profile.Profile `json:"profile,omitempty"` // if the search has observed the service in this cycle
+	Fit     *profile.Fit     `json:"fit,omitempty"`     // the options that a survey has added to FaultSpec
 	Targets profile.Targets  `json:"targets,omitzero"`
 
 	Assertions []history.Assertion `json:"assertions,omitempty"` // inside the service, of all nodes
@@ -117,6 +118,13 @@ type Record struct {
 	Symptoms []Symptom `json:"failures,omitzero"` // as stored; Failures also serves records without them
 
 	Diagnoses []Diagnosis `json:"-"` // see WithDiagnoses
+}
+
+// IsSpoiled reports whether an interrupt, the host or the harness has kept a cycle from judging the service. A resumed campaign runs such
+// a cycle again. A failure is evidence, and so is never spoiled.
+func (r Record) IsSpoiled() bool {
+	hasError := r.Verdict == Error || r.HarnessError != nil
+	return r.Verdict != Fail && (r.Interrupted || hasError || IsOnlyStarved(r.Findings))
 }
 
 // WriteCount counts writes and deletes.

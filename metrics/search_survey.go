@@ -13,7 +13,9 @@ func applySurvey(s *Summary, survey *profile.Survey, took time.Duration) {
 	if survey == nil {
 		return
 	}
-	s.addFitted(*survey)
+	if note := survey.DescribeFit(); note != "" {
+		s.AddNote("", note)
+	}
 	targets := s.Search.Targets
 	if survey.SweepMS == 0 || targets == nil || targets.RequestsTried > 0 || s.Verdict == Fail {
 		return
@@ -22,19 +24,6 @@ func applySurvey(s *Summary, survey *profile.Survey, took time.Duration) {
 	needed := (margin*max(took, time.Duration(survey.SweepMS)*time.Millisecond) + step).Truncate(step)
 	s.Verdict = Merge(s.Verdict, Inconclusive)
 	s.Reasons = append(s.Reasons, fmt.Sprintf("no finished cycle has hit a request between roles: the search needs --for %v or more", needed))
-}
-
-func (s *Summary) addFitted(survey profile.Survey) {
-	var settings []string
-	if survey.FittedClients > 0 {
-		settings = append(settings, fmt.Sprintf("--concurrency %d", survey.FittedClients))
-	}
-	if survey.FittedMaxRecoveryMS > 0 {
-		settings = append(settings, fmt.Sprintf("--max-recovery %v", time.Duration(survey.FittedMaxRecoveryMS)*time.Millisecond))
-	}
-	if len(settings) > 0 {
-		s.AddNote("", "fitted to the measured speed: "+strings.Join(settings, " "))
-	}
 }
 
 // DescribeLongFaults names those hangs of dependencies and silent connections that the search has not tried, or returns "".

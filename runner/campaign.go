@@ -13,6 +13,7 @@ import (
 	"chaosctl/internal/input/secret"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/profile"
 	"chaosctl/runner/cycle"
 	"chaosctl/runner/repeat"
 	"chaosctl/runner/search"
@@ -34,6 +35,8 @@ type Course struct {
 	Drawn map[string]map[string]string `json:"drawn,omitempty"`
 	// Search is set if the schedules are generated. Faults then lists the variants that they are made of.
 	Search *search.Settings `json:"search,omitempty"`
+	// Fitting has the settings that the first cycle fits to the service. A search with a survey has its own.
+	Fitting profile.Fitting `json:"fitting,omitzero"`
 	// Repeat is set if the campaign only looks for one failure again. It then decides which cycles run.
 	Repeat *repeat.Task `json:"repeat,omitempty"`
 	// Regressions are the failures that the campaign looks for first.

@@ -27,15 +27,17 @@ func (s Shard) withCutoff(ctx context.Context) (context.Context, context.CancelF
 	return ctx, cancel
 }
 
-// lastStart returns the time after which neither a cycle nor a further round of the search begins. Silent faults need more time.
+// lastStart returns the time after which neither a cycle nor a further round of the search begins. Silent faults need more time,
+// and so may the control for losses.
 func (s Shard) lastStart(number int) time.Time {
 	if !s.Campaign.isSearch() || s.Purpose != "" || s.Generated == nil || s.Until.IsZero() {
 		return s.Until
 	}
+	reserve := s.Reserves[number]
 	if allowance := s.scheduleOf(number).Allowance; allowance > 0 {
-		return s.Until.Add(-cycle.Reserve(s.Campaign.MaxRecovery + allowance))
+		reserve = max(reserve, cycle.Reserve(s.Campaign.MaxRecovery+allowance))
 	}
-	return s.Until
+	return s.Until.Add(-reserve)
 }
 
 // cutoff judges the cycles that the end of a search has interrupted. They get no record.

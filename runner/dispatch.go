@@ -134,6 +134,9 @@ func (r *run) launchNext(ctx context.Context, s source) bool {
 	}
 	t.Index = r.launched
 	t.Dir = r.plan.Dir
+	if t.Purpose == "" && !t.SeedLoss {
+		t.Fit = r.results.fit
+	}
 	r.launched++
 	r.running++
 	l := launch{try: t, batch: r.batch, stop: r.stop, events: r.events}

@@ -13,7 +13,6 @@ import (
 	"chaosctl/cluster/process/child"
 	"chaosctl/cluster/process/image"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/network/portguard"
 	"chaosctl/internal/stdlib/gcpace"
 	"chaosctl/metrics"
 	"chaosctl/runner/cycle"
@@ -112,14 +111,31 @@ func ServeShards(newPlan func(Campaign) (*Plan, error), runCrashPoints CrashPoin
 		if !s.plan.Place.Sandboxed {
 			r.Emit = withoutBlocking(r.Emit)
 		}
-		s.run(portguard.With(ctx, r.Lab), parent, r, runCrashPoints)
-		err = r.Lab.Close()
+		current := r.Lab
+		if s.plan.Place.SharesHost && s.Campaign.Definition != "" {
+			r.NextLab = func(ctx context.Context) lab.Lab {
+				current = s.replaceLab(ctx, current, r.Settings.Nodes)
+				return current
+			}
+		}
+		s.run(ctx, parent, r, runCrashPoints)
+		err = current.Close()
 		if unhealed, ok := errors.AsType[*fault.UnhealedError](err); ok {
 			r.Emit(event.Event{Type: event.ShardStopped, StopReason: &event.StopReason{Code: event.HealUnproven, Message: unhealed.Error()}})
 			return nil
 		}
 		return err
 	})
+}
+
+// replaceLab moves to other addresses of the host, whose sockets in TIME_WAIT only root could destroy. If it cannot, the old lab stays.
+func (s Shard) replaceLab(ctx context.Context, old lab.Lab, nodes int) lab.Lab {
+	fresh, err := s.plan.Place.Open(ctx, nodes)
+	if err != nil {
+		return old
+	}
+	_ = old.Close() // its last cycle has reported its problems
+	return fresh
 }
 
 // reportOpenError ends a shard whose lab did not open. An error that it returns becomes the record of the first cycle.
@@ -177,11 +193,12 @@ func (s Shard) run(ctx context.Context, parent *child.Parent, r *cycle.Runner, r
 		r.Try = s.tryOf(number)
 		var result cycle.Result
 		if r.Schedule.CrashPoints > 0 {
-			result = runCrashPoints(limited, s.plan, r, number)
+			result = runCrashPoints(r.EnterLab(limited), s.plan, r, number)
 		} else {
 			result = r.Run(limited, number, s.Campaign.firstAttempt())
 		}
 		result.Record.Purpose = s.Purpose
+		result.Record.Fit = r.Fit
 		r.Emit(event.Event{Type: event.CycleFinished, Fault: r.Schedule.Name, Cycle: number, Record: &result.Record, History: result.History})
 		if result.StopReason != nil {
 			r.Emit(event.Event{Type: event.ShardStopped, StopReason: result.StopReason})

@@ -6,6 +6,8 @@ import (
 
 	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics"
+	"chaosctl/metrics/profile"
+	"chaosctl/runner/cycle"
 	"chaosctl/runner/event"
 	"chaosctl/runner/schedule"
 )
@@ -17,8 +19,11 @@ type lossSource struct {
 	batch *batch // ends at an interrupt, or when a failure makes the control needless
 
 	isNeeded   bool
+	isExpected bool // it begins although no cycle needs it yet
 	hasFailure bool
-	options    schedule.Options    // of the cycle that needs it
+	workload   string // of the cycle that needs it
+	fit        profile.Fit
+	duration   time.Duration       // see controlTime; 0 without a survey
 	result     *metrics.SeededLoss // nil until the try has begun
 }
 
@@ -37,11 +42,48 @@ func newLossSource(p *Plan, limit *timeLimit, interrupt <-chan struct{}) *lossSo
 // it finds the most failures.
 func (s *lossSource) comesFirst() bool {
 	p := s.plan
-	isLate := time.Until(s.limit.deadline) < p.For-p.For/3
+	isLate := time.Until(s.limit.deadline) < max(p.For-p.For/3, s.duration)
 	if p.Repeat != nil {
 		return p.SeedLoss || p.Parallel > 1
 	}
-	return p.SeedLoss || p.StopWhen != "" || p.Search != nil && (p.Search.Elastic || p.Parallel > 1 || isLate)
+	return p.SeedLoss || p.StopWhen != "" || p.Search != nil && (s.hasOtherClusters() || isLate)
+}
+
+func (s *lossSource) hasOtherClusters() bool { return s.plan.Search.Elastic || s.plan.Parallel > 1 }
+
+// controlTime estimates the time from the last fault of a search to the end of the control: the recovery from that fault, the start of
+// a cluster, its restart, and the operations.
+func controlTime(survey profile.Survey) time.Duration {
+	const (
+		starts   = 3
+		drawn    = 60 // operations, besides two of each kind
+		overhead = 5 * time.Second
+	)
+	var eachMS int64
+	for _, o := range survey.Operations {
+		eachMS += o.LatencyMS
+	}
+	drawnMS := drawn * eachMS / int64(max(1, len(survey.Operations)))
+	needed := overhead + time.Duration(starts*survey.StartMS+2*eachMS+drawnMS+survey.LagMS)*time.Millisecond
+	return needed + needed/4 // the host may get busier
+}
+
+// foresee makes room for a control that the margin at the end of a search would not hold. With a start of 10 s, it needs 44 s, which
+// is 19 s more. On several clusters, it then begins right after the survey, before a cycle has shown that it is needed. On one, the search
+// begins no round in its last 19 s, unless the control has run.
+func (s *lossSource) foresee(survey *profile.Survey) {
+	p := s.plan
+	s.duration = controlTime(*survey)
+	s.fit = survey.Fit(p.Search.Fitting(p.Concurrency), p.MaxRecovery)
+	s.fit.Clients = min(s.fit.Clients, p.Concurrency)
+	excess := s.duration - cycle.Margin
+	switch {
+	case excess <= 0 || !p.Guarantees.Durable || s.result != nil:
+	case s.hasOtherClusters():
+		s.isExpected = true
+	default:
+		s.limit.reserved = excess
+	}
 }
 
 // earlyLoss has the try of a lossSource while that comes first.
@@ -57,8 +99,10 @@ func (e earlyLoss) next() *try {
 	return e.loss.next()
 }
 
-// isWaiting reports whether the control is needed, and has not begun.
-func (s *lossSource) isWaiting() bool { return s.isNeeded && !s.hasFailure && s.result == nil }
+// isWaiting reports whether the control is due, and has not begun.
+func (s *lossSource) isWaiting() bool {
+	return (s.isNeeded || s.isExpected) && !s.hasFailure && s.result == nil
+}
 
 func (s *lossSource) next() *try {
 	if !s.isWaiting() {
@@ -71,12 +115,9 @@ func (s *lossSource) next() *try {
 		shard.Until = s.limit.deadline
 	}
 	shard.Label = "control"
-	shard.LossWorkload = s.options.Workload
-	if s.plan.isSearch() && s.plan.Search.Surveys { // it has fitted these to the service
-		shard.LossClients = min(s.options.Clients, s.plan.Concurrency)
-		shard.LossAllowance = s.options.Allowance
-		shard.LossWork = s.options.Work
-	}
+	shard.LossWorkload = s.workload
+	shard.Fit = new(s.fit)
+	s.limit.reserved = 0
 	return &try{Shard: shard}
 }
 
@@ -84,15 +125,22 @@ func (s *lossSource) add(r *metrics.Record) {
 	if !s.plan.ControlsLoss || s.plan.SeedLoss {
 		return
 	}
+	if r.Fit != nil {
+		s.fit = *r.Fit
+		s.fit.Writes = 0 // the control has its own number
+	}
+	if s.plan.isSearch() && r.Profile != nil && r.Profile.Survey != nil && !s.hasFailure {
+		s.foresee(r.Profile.Survey)
+	}
 	if isNewFailure(*r) {
 		s.hasFailure = true
+		s.limit.reserved = 0
 		s.batch.cancel()
 	}
 	if !s.isNeeded && metrics.NeedsLossControl(*r) {
 		s.isNeeded = true
 		parsed, _ := schedule.Parse(s.plan.Registry.Faults, r.FaultSpec) // the cycle has run
-		s.options = parsed.Options
-		s.options.Workload = s.plan.With(parsed.Options).Workload
+		s.workload = s.plan.With(parsed.Options).Workload
 	}
 }
 

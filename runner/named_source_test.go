@@ -24,7 +24,7 @@ func TestAdaptiveSource(t *testing.T) {
 	for _, name := range plan.Faults {
 		plan.Schedules = append(plan.Schedules, schedule.Schedule{Name: name, Rounds: []schedule.Round{{Faults: []fault.Fault{{Text: name}}}}})
 	}
-	source := newSource(plan, nil, &timeLimit{time.Now().Add(time.Hour)})
+	source := newSource(plan, nil, &timeLimit{deadline: time.Now().Add(time.Hour)})
 	counts := map[string]int{}
 	for s := source.next(); s != nil; s = source.next() {
 		name := s.Fault
@@ -44,7 +44,7 @@ func TestAdaptiveSource(t *testing.T) {
 	if problem := reportOf(source).Stopped; problem != "" {
 		t.Errorf("every schedule ran, but: %s", problem)
 	}
-	late := newSource(plan, nil, &timeLimit{time.Now()})
+	late := newSource(plan, nil, &timeLimit{deadline: time.Now()})
 	if late.next() != nil {
 		t.Error("a cycle began after the time limit")
 	}
@@ -64,7 +64,7 @@ func TestShardsHoldWholeClusters(t *testing.T) {
 	}
 	plan.Cycles = 30
 	plan.For = time.Hour
-	source := newSource(plan, nil, &timeLimit{time.Now().Add(time.Hour)})
+	source := newSource(plan, nil, &timeLimit{deadline: time.Now().Add(time.Hour)})
 	for _, want := range []int{1, 1, 20, 8} { // each schedule runs once first
 		s := source.next()
 		if got := s.Last - s.First + 1; got != want || s.continues(s.First) != (want > 1) {

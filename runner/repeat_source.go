@@ -24,7 +24,7 @@ func (s *taskSource) ownLimit() timeLimit {
 	if s.limit.deadline.IsZero() || s.tally.LacksOnlyVariations() {
 		return timeLimit{}
 	}
-	return timeLimit{s.limit.deadline.Add(s.varied)}
+	return timeLimit{deadline: s.limit.deadline.Add(s.varied)}
 }
 
 // next returns a try on a new cluster.

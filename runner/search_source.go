@@ -26,7 +26,8 @@ type searchSource struct {
 	number     int  // of the next generated cycle; 0 before the first
 	owesSequel bool // so the next numbers are reserved
 
-	baselines json.RawMessage // of the survey
+	baselines       json.RawMessage // of the survey
+	testsDurability bool            // one of the cycles so far does
 }
 
 // openCycle has no record yet.
@@ -82,7 +83,9 @@ func (s *searchSource) next() *try {
 
 // begin gives some cycles their numbers, and awaits their records.
 func (s *searchSource) begin(first int, cycles []search.Cycle) generatedCycles {
-	numbered := generatedCycles{Generated: map[int]string{}, Limits: map[int]time.Duration{}, Baselines: s.baselines}
+	numbered := generatedCycles{Generated: map[int]string{}, Baselines: s.baselines}
+	numbered.Limits = map[int]time.Duration{}
+	numbered.Reserves = map[int]time.Duration{}
 	for i, c := range cycles {
 		number := first + i
 		numbered.Generated[number] = c.Schedule
@@ -90,6 +93,10 @@ func (s *searchSource) begin(first int, cycles []search.Cycle) generatedCycles {
 		if c.Limit > 0 {
 			numbered.Limits[number] = c.Limit
 		}
+		if s.testsDurability && s.limit.reserved > 0 { // without that test, the control would be of no use
+			numbered.Reserves[number] = s.limit.reserved
+		}
+		s.testsDurability = s.testsDurability || s.generator.TestsDurability(c)
 		switch c.Observes {
 		case profile.StepsAndLinks:
 			numbered.Profiled = append(numbered.Profiled, number)
@@ -165,7 +172,7 @@ func (s *searchSource) add(r *metrics.Record) {
 		return
 	}
 	r.Targets = profile.Targets{Tried: s.generator.Learn(c.Cycle, *r)}
-	if !r.Interrupted { // --resume drops such a record
+	if !r.IsSpoiled() { // --resume drops such a record
 		r.Targets.Seen = s.generator.TakeNewTargets()
 	}
 }

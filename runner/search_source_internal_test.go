@@ -33,7 +33,7 @@ func TestResumedSearchRunsExactlyTheMissingCycles(t *testing.T) {
 	const cycles = 30
 	p := searchPlan(t, cycles)
 	generate := func(finished ...int) map[int]string {
-		s := newSource(p, nil, &timeLimit{time.Now().Add(p.For)})
+		s := newSource(p, nil, &timeLimit{deadline: time.Now().Add(p.For)})
 		for _, number := range finished {
 			s.add(&metrics.Record{Cycle: number, Verdict: metrics.Pass})
 		}
@@ -56,7 +56,7 @@ func TestSequelTakesTheNumbersAfterTheSurvey(t *testing.T) {
 	p := searchPlan(t, cycles)
 	p.Search.Surveys = true
 	p.Reuse = search.MaxCycles
-	s := newSource(p, nil, &timeLimit{time.Now().Add(p.For)})
+	s := newSource(p, nil, &timeLimit{deadline: time.Now().Add(p.For)})
 	first := s.next()
 	if !first.AwaitsSequel || !slices.Equal(first.Surveyed, []int{1}) {
 		t.Fatalf("the first shard is %+v", first.Shard)

@@ -28,11 +28,10 @@ type Shard struct {
 	First    int      `json:"first"` // cycle numbers, from 1
 	Last     int      `json:"last"`
 	SeedLoss bool     `json:"seed_loss,omitempty"` // run no cycle; only check that a seeded loss is found
-	// LossWorkload, LossClients, LossAllowance and LossWork replace the options of the schedule in that check.
-	LossWorkload  string        `json:"loss_workload,omitempty"`
-	LossClients   int           `json:"loss_clients,omitempty"`
-	LossAllowance time.Duration `json:"loss_allowance,omitempty"`
-	LossWork      time.Duration `json:"loss_work,omitempty"`
+	// LossWorkload replaces the workload of the schedule in that check.
+	LossWorkload string `json:"loss_workload,omitempty"`
+	// Fit spares the shard a survey of its own.
+	Fit *profile.Fit `json:"fit,omitempty"`
 	// Until is the time after which no cycle but the first begins; zero for no limit.
 	Until time.Time `json:"until,omitzero"`
 	// Paths replaces the paths of the campaign by those of a worker's copies.
@@ -91,6 +90,7 @@ func generatedLabel(purpose metrics.Purpose) string { return cmp.Or(string(purpo
 func (s Shard) runnerOf(number int) *cycle.Runner {
 	r := s.plan.runner(s.tryOf(number))
 	r.Disk = s.Disk
+	r.Fit = s.Fit
 	return r
 }
 
@@ -98,10 +98,10 @@ func (s Shard) runnerOf(number int) *cycle.Runner {
 func (s Shard) tryOf(number int) cycle.Try {
 	planned := s.scheduleOf(number)
 	planned.Workload = cmp.Or(s.LossWorkload, planned.Workload)
-	planned.Clients = cmp.Or(s.LossClients, planned.Clients)
-	planned.Allowance = cmp.Or(s.LossAllowance, planned.Allowance)
-	planned.Work = cmp.Or(s.LossWork, planned.Work)
 	t := s.plan.tryOf(planned)
+	if s.Purpose == "" && s.plan.Place.IsDisposable() { // the schedule of a failure has its fit
+		t.Fitting = s.Campaign.Fitting
+	}
 	if s.Generated == nil {
 		return t
 	}
@@ -116,8 +116,7 @@ func (s Shard) tryOf(number int) cycle.Try {
 		t.Observes = profile.Functions
 	case slices.Contains(s.Surveyed, number):
 		t.Observes = profile.Operations
-		t.MostClients = s.Campaign.Search.MostClients(s.Campaign.Concurrency)
-		t.FitsLimits = s.Campaign.Search.FitsLimits
+		t.Fitting = s.Campaign.Search.Fitting(s.Campaign.Concurrency)
 	}
 	if s.Campaign.isSearch() && s.Purpose == "" {
 		t.Deadline = s.lastStart(number)

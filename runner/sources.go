@@ -30,7 +30,10 @@ func newSource(p *Plan, pool Pool, limit *timeLimit) source {
 }
 
 // timeLimit says when the last cycle may begin. The zero value is no limit.
-type timeLimit struct{ deadline time.Time }
+type timeLimit struct {
+	deadline time.Time
+	reserved time.Duration // before the deadline, for the control for losses
+}
 
 func (l *timeLimit) isOver() bool { return !l.deadline.IsZero() && !time.Now().Before(l.deadline) }
 

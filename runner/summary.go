@@ -1,12 +1,14 @@
 package runner
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/stdlib/buildinfo"
 	"chaosctl/metrics"
+	"chaosctl/metrics/profile"
 	"chaosctl/runner/event"
 )
 
@@ -19,6 +21,7 @@ type results struct {
 	regressionCycles int
 	records          metrics.SummaryBuilder
 	cutoff           cutoff
+	fit              *profile.Fit               // of the first cycle that has one
 	test             *metrics.SequentialTestRun // nil without --stop-when
 }
 
@@ -35,6 +38,7 @@ func (r *results) add(record metrics.Record) *event.StopReason {
 	r.hasFailed[idOf(record)] = isNewFailure(record)
 	r.records.Add(record)
 	r.cutoff.addFinished(record)
+	r.fit = cmp.Or(r.fit, record.Fit)
 	if record.Purpose == metrics.ForRegression {
 		r.regressionCycles++
 	}

@@ -45,7 +45,7 @@ func (t *Trial) begin(campaignStop <-chan struct{}) {
 	t.batch = newBatch(stopping, cancel)
 	t.tries = taskSource{
 		plan: t.Plan, purpose: metrics.ForTrial, tally: t.Tally, numbers: newNumbering(t.Plan.First, math.MaxInt),
-		limit: &timeLimit{cmp.Or(t.LastStart, t.Deadline)},
+		limit: &timeLimit{deadline: cmp.Or(t.LastStart, t.Deadline)},
 	}
 }
 

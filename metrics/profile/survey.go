@@ -12,7 +12,7 @@ const SlowStart = 5 * time.Second
 // WorkMargin multiplies Survey.WorkUS to give the time that workers get for each change.
 const WorkMargin = 2
 
-// Survey holds the measurements of a service without faults, with which a search opens.
+// Survey holds the measurements of a service without faults, with which a campaign opens.
 type Survey struct {
 	StartMS    int64       `json:"start_ms"`          // of a new cluster, with its init and setup
 	Clients    int         `json:"clients,omitempty"` // that it serves without a long queue; 0 if that was not measured
@@ -28,10 +28,11 @@ type Survey struct {
 	// before the record is stored.
 	Baselines json.RawMessage `json:"baselines,omitempty"`
 
-	// The search fills in the settings that it has derived, if they differ from the defaults.
+	// Fit fills in the settings that it has derived, if they differ from the defaults.
 	FittedClients       int   `json:"fitted_clients,omitempty"`
+	FittedWrites        int   `json:"fitted_writes,omitempty"`
 	FittedMaxRecoveryMS int64 `json:"fitted_max_recovery_ms,omitempty"`
-	// SweepMS is its estimate of the time until each request that changes something has had a fault. It is 0 if no request can get one.
+	// SweepMS is the search's estimate of the time until each request that changes something has had a fault. It is 0 if no request can get one.
 	SweepMS int64 `json:"sweep_ms,omitempty"`
 }
 

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"chaosctl/cluster/system/guarantee"
+	"chaosctl/metrics/profile"
 	"chaosctl/runner"
 	"chaosctl/runner/catalog"
 )
@@ -149,6 +150,7 @@ func sameCycles(a, b runner.Campaign) bool {
 		c.Images = nil
 		c.Known = nil
 		c.ControlsLoss = false
+		c.Fitting = profile.Fitting{}
 		c.Plugins, c.FaultFiles = nil, slices.Clone(c.FaultFiles) // New has found the plug-ins that it needs
 		for i := range c.FaultFiles {
 			c.FaultFiles[i].Name = ""

@@ -76,6 +76,7 @@ func replaceSystem(base runner.Registry, stored *Plan, c *runner.Campaign, user 
 	}
 	c.Selection = fresh.Selection
 	c.Settings = fresh.Settings
+	c.Fitting.Limits = c.Fitting.Limits && fresh.Fitting.Limits
 	c.Set = fresh.Set
 	c.Secrets = fresh.Secrets
 	c.SecretSources = fresh.SecretSources

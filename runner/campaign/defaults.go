@@ -8,8 +8,10 @@ import (
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/stdlib/joined"
+	"chaosctl/metrics/profile"
 	"chaosctl/runner"
 	"chaosctl/runner/catalog"
+	"chaosctl/runner/cycle"
 )
 
 // withDefaults returns the request with the settings that its system prefers, where the request has none.
@@ -24,6 +26,19 @@ func (q Request) withDefaults(d system.Campaign) Request {
 		q.Faults = d.Faults
 	}
 	return q
+}
+
+// fitting returns the settings that neither the user nor the system has chosen.
+func (q Request) fitting(s cycle.Settings, d system.Defaults) (open profile.Fitting) {
+	if q.Concurrency == 0 && q.Rate == 0 {
+		open.MostClients = s.Concurrency
+	}
+	if q.Writes == 0 {
+		open.MostWrites = s.Writes
+	}
+	hasFlag := slices.Contains(q.Explicit, "max-recovery") || slices.Contains(q.Explicit, "settle-timeout")
+	open.Limits = !hasFlag && max(q.MaxRecovery, q.SettleTimeout, d.MaxRecovery, d.SettleLimit) == 0
+	return open
 }
 
 // locate names the line of the description in each error about a setting that comes from its defaults.

@@ -254,6 +254,9 @@ func (q Request) describe(base runner.Registry, selectSystem selector, discover 
 	}
 	q.setLength(&c)
 	err = errors.Join(q.setCycle(&c.Settings, service), q.setIdentity(&c))
+	if c.Definition != "" || len(service.Roles) > 1 { // the built-in systems have settings that suit them
+		c.Fitting = q.fitting(c.Settings, service.Defaults)
+	}
 	return c, r, err
 }
 

@@ -12,6 +12,7 @@ import (
 	"chaosctl/faults/fault"
 	"chaosctl/internal/input/faultexpr"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/profile"
 	"chaosctl/reports"
 	"chaosctl/runner"
 	"chaosctl/runner/catalog"
@@ -31,6 +32,7 @@ func (q Request) planSearch(r runner.Registry, c *runner.Campaign, service syste
 	isOwn := place.IsDisposable()
 	isLocal := isOwn && place.Machines == 0 && len(c.Hosts) == 0
 	readsRowsSingly := service.ReadsSingleKeys && hasRows(r, c.Workload) // in each poll
+	open := q.fitting(c.Settings, service.Defaults)
 	c.Search = &search.Settings{
 		Gentle:  !isOwn,
 		Elastic: isLocal && place.ScalesLocally() && q.Parallel == 0,
@@ -39,13 +41,16 @@ func (q Request) planSearch(r runner.Registry, c *runner.Campaign, service syste
 
 		// A search with a number of cycles needs each one for its faults, unless it must learn the requests between roles.
 		Surveys:     isOwn && (len(service.Roles) > 1 || c.Definition != "" && c.Cycles == runner.MaxCycles),
-		FitsClients: q.Concurrency == 0 && q.Rate == 0,
-		FitsLimits:  !q.statesLimits(service.Defaults),
+		FitsClients: open.MostClients > 0,
+		FitsLimits:  open.Limits,
 		KeepsWrites: q.Writes != 0,
 
 		Tuning:  os.Getenv(search.TuningVariable),
 		Without: q.Without,
 		Waived:  search.Waived(r.FaultsFor(service), q.Without),
+	}
+	if c.Search.Surveys {
+		c.Fitting = profile.Fitting{}
 	}
 	for _, role := range service.Roles {
 		if role.Trusted {
@@ -76,12 +81,6 @@ func (q Request) planSearch(r runner.Registry, c *runner.Campaign, service syste
 	if large := "large-values"; suits(large) {
 		c.Search.LargeWorkload = large
 	}
-}
-
-// statesLimits reports whether the user or the system has said how long a recovery may take.
-func (q Request) statesLimits(d system.Defaults) bool {
-	hasFlag := slices.Contains(q.Explicit, "max-recovery") || slices.Contains(q.Explicit, "settle-timeout")
-	return hasFlag || max(q.MaxRecovery, q.SettleTimeout, d.MaxRecovery, d.SettleLimit) > 0
 }
 
 // planTargets lists the tactics and the crash points that suit a campaign.

@@ -3,8 +3,6 @@ package cycle
 import (
 	"sync/atomic"
 	"time"
-
-	"chaosctl/metrics/profile"
 )
 
 const (
@@ -29,7 +27,10 @@ type workBacklog struct {
 
 func newWorkBacklog(p *plan, load *loadDriver) *workBacklog {
 	b := &workBacklog{load: load, perChange: p.Schedule.Work}
-	if p.Observes == profile.Operations && p.FitsLimits {
+	if p.Fit != nil {
+		b.perChange = p.Schedule.Fitted(*p.Fit).Work
+	}
+	if p.surveys() && p.Fitting.Limits {
 		b.fixed = longestPoll
 	}
 	return b

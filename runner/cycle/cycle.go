@@ -8,6 +8,7 @@ import (
 	"chaosctl/faults/fault"
 	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/profile"
 )
 
 // scope holds what nearly every part of a cycle needs.
@@ -23,6 +24,8 @@ type cycle struct {
 	deployment *deployment
 	cleanup    *cleanupStack // of this attempt alone
 	progress   progress
+	fit        *profile.Fit // nil unless findFit has found it
+	isMisfit   bool         // the fit changes the settings of this attempt
 
 	attached  *attachment // nil unless the service runs already
 	logs      *logScanner
@@ -194,6 +197,9 @@ func (c *cycle) prepareLoad(ctx context.Context) error {
 	c.liveness.start(ctx, c.warmUpNamespace())
 	c.drivers.begin(ctx)
 	c.work.awaitWarmUp(ctx)
+	if c.plan.needsFit() {
+		c.findFit(ctx)
+	}
 	c.profile.watchNodes(ctx)
 	return nil
 }

@@ -108,8 +108,9 @@ func (c *cycle) experimentStages(load, settleA stage, recovery []stage) []stage 
 		all = append(all, stage{name: "warmup", run: c.killer.watchFiles})
 	}
 	all = append(all, load)
+	eachOperation := stage{name: history.LoadStage, run: c.killer.sendEachOperation}
 	if e.losesData || e.watchesFiles {
-		all = append(all, stage{name: history.LoadStage, run: c.killer.addBacklog})
+		all = append(all, eachOperation, stage{name: history.LoadStage, run: c.killer.addBacklog})
 	}
 	all = append(all, settleA)
 	if e.Fault != nil {
@@ -133,7 +134,7 @@ func (c *cycle) experimentStages(load, settleA stage, recovery []stage) []stage 
 		afterLoss := &lossRecovery{plan: c.plan, rec: c.rec, liveness: c.liveness, killer: c.killer}
 		all = append(all, afterLoss.stages(group, recovery[0])...)
 		if i == len(e.Kills)-1 { // the nodes settle only after the later operations, which show that they have caught up
-			all = append(all, load, load)
+			all = append(all, load, eachOperation, load)
 		}
 		all = append(all, recovery[len(recovery)-1])
 	}

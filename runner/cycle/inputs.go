@@ -1,6 +1,7 @@
 package cycle
 
 import (
+	"context"
 	"encoding/json"
 	"time"
 
@@ -41,6 +42,8 @@ type Service struct {
 type Host struct {
 	Place lab.Kind
 	Lab   lab.Lab
+	// NextLab returns the lab for a new cluster, and closes the last one. It is nil if all clusters use Lab.
+	NextLab func(context.Context) lab.Lab
 	// Disk is history.ModelDisk or history.DriveDisk if power cuts must use that one, wherever the host has it.
 	Disk string
 	// Control restricts the hooks on the calls of the nodes.
@@ -71,6 +74,8 @@ type Series struct {
 	Replayed []history.Attempt
 	// Drawn holds, by WindowID, the parameters that faults drew in an earlier run.
 	Drawn map[string]map[string]string
+	// Fit changes the settings of each cycle. It is nil until a survey has found it.
+	Fit *profile.Fit
 }
 
 // Try says what one cycle does.
@@ -84,10 +89,8 @@ type Try struct {
 
 	// Observes says which profile of the service the cycle records.
 	Observes profile.Subject
-	// MostClients bounds the load with which a survey measures how many clients the service can take; 0 leaves that out.
-	MostClients int
-	// FitsLimits lets a survey wait longer for the workers, because the limits of the later cycles follow from that wait.
-	FitsLimits bool
+	// Fitting has the settings that a survey may change. Unless the cycle is the survey of a search, it finds Series.Fit if that is nil.
+	Fitting profile.Fitting
 	// Baselines are those of profile.Survey, if the campaign has them.
 	Baselines json.RawMessage
 

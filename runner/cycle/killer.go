@@ -99,6 +99,34 @@ func whileStopped(ctx context.Context, t fault.Target, nodes []int, do func() er
 	return t.Node(nodes[0]).WhileStopped(ctx, func() error { return whileStopped(ctx, t, nodes[1:], do) })
 }
 
+// sendEachOperation makes sure that the control meets each operation: its few random ones may miss the only one that is read back.
+// It repeats the refused ones while that helps, because one may need the data of another. Those that an invariant reads back one by one
+// come last once more, so that nothing undoes them.
+func (k *killer) sendEachOperation(ctx context.Context) error {
+	pending := slices.Clone(k.load.workload.Operations)
+	if len(pending) < 2 || k.staysDown {
+		return nil
+	}
+	succeeds := func(name string) bool {
+		return ctx.Err() == nil && k.load.clients.SendOne(ctx, name).Outcome == history.OK
+	}
+	for tried := 0; len(pending) != tried; {
+		tried = len(pending)
+		pending = slices.DeleteFunc(pending, succeeds)
+	}
+	for _, name := range k.load.workload.Operations {
+		var isReadBack bool
+		k.rec.withHistory(func(h *history.History) {
+			isReadBack = slices.ContainsFunc(h.Invariants, func(v history.Invariant) bool { return v.Each == name })
+		})
+		if isReadBack {
+			succeeds(name)
+		}
+	}
+	k.load.recordOperations()
+	return nil
+}
+
 // backlog is the number of changes that directly precede a loss.
 const backlog = 8
 

@@ -92,6 +92,7 @@ func (r *Runner) sendLifeAgain(ctx context.Context, refused *cycle, refusals []h
 	control.Later = nil
 	control.Observes = profile.Nothing
 	defer subid.RemoveAll(control.WorkDir) //nolint:errcheck // the end of the shard removes the rest
+	ctx = control.EnterLab(ctx)
 	c := control.begin(refused.plan.number, refused.plan.attempt)
 
 	err := c.startNodes(ctx)

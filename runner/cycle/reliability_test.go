@@ -165,7 +165,7 @@ func TestSurveyLowersTheLoadOnlyForOverload(t *testing.T) {
 		simulate(t, "none with(burst=1)", func(t *testing.T, f *fixture) {
 			var running atomic.Int64
 			f.Observes = profile.Operations
-			f.MostClients = most
+			f.Fitting.MostClients = most
 			f.Server = unreliableShop{f.openShop(1), func(int) int {
 				defer running.Add(-1)
 				isSelected := test.selects(running.Add(1))

@@ -55,28 +55,30 @@ type rerunReason struct {
 // rerunReasons lists all reasons to run a cycle again. The first one that applies decides. The result of the next run replaces that of
 // this one, and is checked against the list too.
 //
-// The reasons 2 to 8 can replace a failure.
+// The reasons 3 to 9 can replace a failure.
 func (f *finishedRun) rerunReasons() []rerunReason {
 	return []rerunReason{
-		// 1. Earlier cycles have used up the data of an application, such as the stock of a shop.
+		// 1. The survey has shown that the service needs another load or longer limits.
+		{applies: f.needsFittedSettings, rerun: f.rerunWithFit},
+		// 2. Earlier cycles have used up the data of an application, such as the stock of a shop.
 		{applies: f.needsNewCluster, rerun: f.rerun},
-		// 2. The private /tmp has made a rename fail.
+		// 3. The private /tmp has made a rename fail.
 		{applies: f.switchToHostTmp, rerun: f.rerunWithHostTmp},
-		// 3. No cluster starts on the disk model that a reproducer asks for.
+		// 4. No cluster starts on the disk model that a reproducer asks for.
 		{applies: f.switchToDrive, rerun: f.rerunFailure},
-		// 4. A node has ended under the tracer.
+		// 5. A node has ended under the tracer.
 		{applies: f.suspectsTracer, rerun: f.rerunWithoutTracer},
-		// 5. A node may need io_uring, which the seccomp filter has refused.
+		// 6. A node may need io_uring, which the seccomp filter has refused.
 		{applies: f.suspectsRing, rerun: f.rerunWithRing},
-		// 6. The seccomp filter itself may have caused the failure.
+		// 7. The seccomp filter itself may have caused the failure.
 		{applies: f.suspectsFilter, rerun: f.rerunWithoutFilter},
-		// 7. The service was too slow while it was being profiled.
+		// 8. The service was too slow while it was being profiled.
 		{applies: f.suspectsProfile, rerun: f.rerunWithoutProfile},
-		// 8. With Policy.ConfirmsLateRecovery, the service has recovered too late while the host was busy.
+		// 9. With Policy.ConfirmsLateRecovery, the service has recovered too late while the host was busy.
 		{applies: f.suspectsBusyHost, rerun: f.rerunToConfirm},
-		// 9. The fault has met too few requests or only idle links, or the run that is being replayed had another attempt.
+		// 10. The fault has met too few requests or only idle links, or the run that is being replayed had another attempt.
 		{applies: f.needsNextAttempt, followUp: nextAttempt},
-		// 10. The cycle is inconclusive because the host has starved it.
+		// 11. The cycle is inconclusive because the host has starved it.
 		{applies: f.wasStarved, followUp: repeatStarved},
 	}
 }

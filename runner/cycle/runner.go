@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"chaosctl/internal/files/filetree"
+	"chaosctl/internal/network/portguard"
 	"chaosctl/metrics"
 	"chaosctl/metrics/check"
 	"chaosctl/metrics/history"
@@ -91,6 +92,7 @@ func (r *Runner) firstAttempt(number, byDefault int) int {
 // is cleaned up or left to the next cycle.
 func (r *Runner) attempt(ctx context.Context, id runID) (Result, followUp) {
 	runtime.GC() // now, so that the cycle reuses memory and no collection delays its clients
+	ctx = r.EnterLab(ctx)
 	c := r.begin(id.number, id.attempt)
 	c.rec.starvedRepeats = id.starvedRepeats
 	dataDir := ""
@@ -101,8 +103,9 @@ func (r *Runner) attempt(ctx context.Context, id runID) (Result, followUp) {
 	stages, release := c.rec.interruptible(ctx)
 	defer release()
 	c.run(ctx, stages)
+	r.Fit = cmp.Or(r.Fit, c.fit)
 	run := &finishedRun{runner: r, cycle: c, id: id, suspicion: suspectHooks(c), isUsedUp: wasUsedUp(c)}
-	if c.isReusable() && !run.isUsedUp {
+	if c.isReusable() && !run.isUsedUp && !c.isMisfit {
 		run.result = c.rec.result()
 		result, next := run.decide(ctx)
 		if keepsCluster(c, result.Record, next) {
@@ -141,6 +144,14 @@ func (r *Runner) tearDown(ctx context.Context, c *cycle, dataDir string) Result 
 	return result
 }
 
+// EnterLab chooses the lab of the next attempt, and returns the context for its requests.
+func (r *Runner) EnterLab(ctx context.Context) context.Context {
+	if r.kept == nil && r.NextLab != nil {
+		r.Lab = r.NextLab(ctx)
+	}
+	return portguard.With(ctx, r.Lab)
+}
+
 // begin returns an attempt on the cluster that the last one has left, or on a new one.
 func (r *Runner) begin(number, attempt int) *cycle {
 	d := r.kept
@@ -148,7 +159,9 @@ func (r *Runner) begin(number, attempt int) *cycle {
 	if d == nil {
 		d = newDeployment()
 	}
-	return newCycle(&plan{Inputs: r.Inputs, number: number, attempt: attempt, precededBy: slices.Clone(d.attempts)}, d, &r.past)
+	p := &plan{Inputs: r.Inputs, number: number, attempt: attempt, precededBy: slices.Clone(d.attempts)}
+	p.Settings = r.fittedSettings()
+	return newCycle(p, d, &r.past)
 }
 
 // RemoveFiles removes the nodes' data, and keeps their logs unless the cycle has passed.

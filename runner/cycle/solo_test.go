@@ -85,7 +85,7 @@ func TestSurveyMeasuresLatencyAndCapacity(t *testing.T) {
 				f.Server = queueingShop{f.openShop(1), make(chan struct{}, test.workers), latency}
 				f.Policy = search.Policy()
 				f.Observes = profile.Operations
-				f.MostClients = test.most
+				f.Fitting.MostClients = test.most
 				o := f.run()
 				o.want(metrics.Pass)
 				survey := o.Record.Profile.Survey

@@ -47,6 +47,20 @@ func (s *surveyor) run(ctx context.Context, bursts *clients.Bursts) {
 	if !bursts.Rest(ctx) {
 		return
 	}
+	s.profile.survey.Baselines = s.database.survey(ctx)
+	s.measure(ctx, func(name string) history.Operation {
+		op, _ := bursts.SendAlone(ctx, name, nil)
+		return op
+	})
+}
+
+// measure fills in the survey, given a function that runs one operation while no other one runs.
+func (s *surveyor) measure(ctx context.Context, send func(name string) history.Operation) {
+	linger := func(d time.Duration) {
+		if s.profile.observes(profile.Operations) { // otherwise nothing waits for further requests
+			wait.Sleep(ctx, d)
+		}
+	}
 	names := s.load.workload.Operations
 	runs := namedRuns
 	if len(names) == 0 {
@@ -54,13 +68,12 @@ func (s *surveyor) run(ctx context.Context, bursts *clients.Bursts) {
 		runs = drawnRuns
 	}
 	survey := &s.profile.survey
-	survey.Baselines = s.database.survey(ctx)
 	var periods []profiler.Period
 	var slowest time.Duration
 	for _, name := range names {
 		period := profiler.Period{Runs: runs, Began: s.profile.mark()}
-		latency := medianLatency(ctx, bursts, name, runs)
-		wait.Sleep(ctx, lingerTime)
+		latency := medianLatency(send, name, runs)
+		linger(lingerTime)
 		period.Responded = s.profile.mark()
 		responded := s.rec.elapsed()
 		if s.work.awaitJudged(ctx) {
@@ -76,7 +89,7 @@ func (s *surveyor) run(ctx context.Context, bursts *clients.Bursts) {
 	}
 	whole := profiler.Period{Runs: runs, Began: periods[0].Began, Responded: periods[0].Began}
 	if whole.Began != nil { // otherwise no requests are observed
-		wait.Sleep(ctx, timerTime)
+		linger(timerTime)
 		whole.Ended = s.profile.mark()
 	}
 	survey.Clients = s.capacity(ctx, slowest)
@@ -90,10 +103,10 @@ func (s *surveyor) run(ctx context.Context, bursts *clients.Bursts) {
 }
 
 // medianLatency runs an operation several times. The first run may be slow, because its client must log in or a cache is empty.
-func medianLatency(ctx context.Context, bursts *clients.Bursts, name string, runs int) time.Duration {
+func medianLatency(send func(name string) history.Operation, name string, runs int) time.Duration {
 	latencies := make([]time.Duration, runs)
 	for i := range latencies {
-		op, _ := bursts.SendAlone(ctx, name, nil)
+		op := send(name)
 		latencies[i] = op.Returned - op.Invoked
 	}
 	slices.Sort(latencies)
@@ -106,9 +119,9 @@ func medianLatency(ctx context.Context, bursts *clients.Bursts, name string, run
 // Suppose that one worker needs 220 ms for an order. Of two orders at once, the second one waits 220 ms. Of four, the last one waits
 // 660 ms, which is too long. So the service gets two clients.
 func (s *surveyor) capacity(ctx context.Context, latency time.Duration) int {
-	served := min(1, s.plan.MostClients)
-	for served < s.plan.MostClients && ctx.Err() == nil {
-		more := min(2*served, s.plan.MostClients)
+	served := min(1, s.plan.Fitting.MostClients)
+	for served < s.plan.Fitting.MostClients && ctx.Err() == nil {
+		more := min(2*served, s.plan.Fitting.MostClients)
 		if !s.workersCanTake(ctx, more) {
 			break
 		}

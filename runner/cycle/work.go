@@ -9,7 +9,6 @@ import (
 
 	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
-	"chaosctl/metrics/profile"
 	"chaosctl/runner/clients"
 )
 
@@ -48,8 +47,7 @@ func (w *workChecker) applies() bool {
 	canPause := workload.Background == nil && canCheckBeforeFinish
 	hasFaults := len(w.plan.Schedule.Faults()) > 0 && w.plan.Schedule.CrashPoints == 0
 	hasInvariants := w.audit.auditor != nil && slices.ContainsFunc(w.audit.auditor.Invariants(), holdsEventually)
-	isSurvey := w.plan.Observes == profile.Operations
-	needsCheck := hasFaults || isSurvey
+	needsCheck := hasFaults || w.plan.surveys()
 	return canPause && needsCheck && hasInvariants && w.liveness.monitor != nil
 }
 

@@ -31,6 +31,9 @@ func (y Cycle) Planned(kinds []fault.Kind, campaign cycle.Settings) (Case, error
 	if err != nil {
 		return Case{}, err
 	}
+	if y.Record.Fit != nil {
+		s.Options = s.Fitted(*y.Record.Fit)
+	}
 	if s.CrashPoints > 0 {
 		return y.atFailedPoint(kinds, NewCase(s, campaign)), nil
 	}

@@ -1,6 +1,7 @@
 package schedule
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 
 	"chaosctl/faults/fault"
 	"chaosctl/internal/input/faultexpr"
+	"chaosctl/metrics/profile"
 )
 
 // Options are the settings of a campaign that a schedule replaces. Zero values replace nothing.
@@ -36,6 +38,15 @@ type Options struct {
 	Burst int
 	// Work is the time that each acknowledged change adds to the wait for the invariants that hold eventually.
 	Work time.Duration
+}
+
+// Fitted returns the options with those of a fit. Stated ones win, and allowances add up.
+func (o Options) Fitted(f profile.Fit) Options {
+	o.Clients = cmp.Or(o.Clients, f.Clients)
+	o.Writes = cmp.Or(o.Writes, f.Writes)
+	o.Work = cmp.Or(o.Work, f.Work)
+	o.Allowance += f.Allowance
+	return o
 }
 
 // AllCrashPoints is the value of Options.CrashPoints that checks every point of the recording, however long that takes.

@@ -74,6 +74,15 @@ func addGuaranteeTests(s *service) {
 	}
 }
 
+// TestsDurability reports whether a cycle is the one after which the verdict on acknowledged changes needs no further fault.
+func (g *Generator) TestsDurability(c Cycle) bool {
+	t := c.moves[0].target
+	if synced := g.table.byName[profile.PromisePrefix+"synced"]; synced != nil {
+		return t == synced
+	}
+	return t.priority == forVerdict && c.Observes == profile.StepsAndLinks
+}
+
 // addGuaranteeTest adds one such cycle. The argument guarantee is the name under which results list it, or "" if they do not.
 func addGuaranteeTest(s *service, guarantee string, with setup, write func(*move)) {
 	t := target{setup: with, priority: forVerdict, isOnce: true}

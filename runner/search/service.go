@@ -126,6 +126,7 @@ func (s *service) limitBurst(size int) int {
 
 // fitBurst is like limitBurst, but lacks its limit for applications. It suits a single burst that is worth a slow final read.
 func (s *service) fitBurst(size int) int {
+	const longestBurst = 10 * time.Second
 	size = min(size, cmp.Or(s.fit.burst, size))
 	if s.speed.change > changeTime {
 		size = min(size, max(s.tuning.LightBurst, int(longestBurst/s.speed.change)))

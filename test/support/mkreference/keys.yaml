@@ -250,16 +250,16 @@
     Each key presets the [flag of `run`](commands.md) with the same name, such as `--max-recovery`. A flag wins over its key. Numbers and
     durations must be above 0.
   keys:
-    - [nodes, "`3`", "nodes of a cluster"]
+    - [nodes, "`1`; `3` [with peers](descriptions.md#the-number-of-nodes)", "nodes of a cluster"]
     - [workload, "[follows from the description](workloads.md)", "what clients do"]
     - [writes, "`100`; more in the search", "operations per cycle, including reads"]
-    - [concurrency, "`8`", "concurrent clients"]
+    - [concurrency, "`8`; fewer for a slow service", "concurrent clients"]
     - [rate, "each client waits for its response", "operations to start per second"]
     - [faults, "the search", "values of `--fault`; they replace the search, but not `regressions`"]
     - [cycles, "`50`; no limit in the search", "cycles per fault"]
     - [parallel, "`1` with a fault; more in the search", "cycles at a time, each on its own cluster"]
     - [reuse, "`1`", "cycles on one cluster"]
-    - [max_recovery, "`5s`", "time within which the cluster must recover from a fault"]
+    - [max_recovery, "`5s`; more for a slow service", "time within which the cluster must recover from a fault"]
     - [settle_timeout, "`10s`, and at least `max_recovery`", "time that the nodes may take to agree"]
 
 - title: faults
