@@ -16,14 +16,14 @@ import (
 	"chaosctl/metrics"
 )
 
-// InterruptedFile is the name of the file with the records of interrupted cycles that ran again.
+// InterruptedFile is the name of the file with the records of spoiled cycles that ran again.
 const InterruptedFile = "chaos-report.interrupted.jsonl"
 
 // formerSummaryFile has a summary of an older format after its campaign was resumed.
 const formerSummaryFile = "campaign-summary.before-upgrade.json"
 
 // PrepareResume removes what a resumed campaign replaces: the summary, an incomplete last line of the records, and
-// interrupted cycles, whose records move to InterruptedFile. Other lines stay as they are.
+// spoiled cycles, whose records move to InterruptedFile. Other lines stay as they are.
 // It changes nothing if a file has a newer format, and it keeps a summary in an older format under another name.
 func PrepareResume(dir string) error {
 	summary, _ := ReadText(dir, SummaryFile) // a damaged one is replaced
@@ -92,7 +92,7 @@ func removeUnfinished(dir string) error {
 	})
 }
 
-// copyFinished copies the lines of finished cycles and returns those of interrupted ones. It drops an
+// copyFinished copies the lines of finished cycles and returns those of spoiled ones. It drops an
 // incomplete last line.
 func copyFinished(out io.Writer, records io.Reader) (interrupted []byte, err error) {
 	finished := bufio.NewWriter(out)
@@ -111,7 +111,7 @@ func copyFinished(out io.Writer, records io.Reader) (interrupted []byte, err err
 		if err != nil {
 			return nil, err
 		}
-		if len(parsed) == 1 && parsed[0].Interrupted {
+		if len(parsed) == 1 && parsed[0].IsSpoiled() {
 			interrupted = append(interrupted, line...)
 		} else if _, err := finished.Write(line); err != nil {
 			return nil, err

@@ -27,6 +27,12 @@ func readAll(dir string) (all []metrics.Record, err error) {
 func TestPrepareResume(t *testing.T) {
 	const one, two, cut = `{"cycle":1,"fault":"pause"}` + "\n", `{"cycle":2,"fault":"pause","x":1}` + "\n",
 		`{"cycle":3,"fault":"pause","interrupted":true}` + "\n"
+	const (
+		fullDisk = `{"cycle":3,"verdict":"error"}` + "\n"
+		leftover = `{"cycle":4,"verdict":"pass","harness_error":"too many open files"}` + "\n"
+		failed   = `{"cycle":5,"verdict":"fail","interrupted":true,"harness_error":"no space left on device"}` + "\n"
+		doubtful = `{"cycle":6,"verdict":"inconclusive"}` + "\n"
+	)
 	for name, test := range map[string]struct {
 		text, finished, interrupted string
 		records                     int
@@ -36,6 +42,7 @@ func TestPrepareResume(t *testing.T) {
 		"without a newline": {one + strings.TrimSpace(two), one + two, "", 2},
 		"in UTF-16":         {"\xff\xfe" + strings.Join(strings.Split(one+cut+two, ""), "\x00") + "\x00", one + two, cut, 2},
 		"interrupted":       {one + cut + two, one + two, cut, 2},
+		"spoiled":           {one + fullDisk + leftover + failed + doubtful, one + failed + doubtful, fullDisk + leftover, 3},
 		"nothing finished":  {cut, "", cut, 0},
 		"empty":             {"", "", "", 0},
 	} {

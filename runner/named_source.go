@@ -64,8 +64,9 @@ type adaptiveSource struct {
 	random  *rand.Rand
 
 	schedules []scheduleStats
-	seen      map[string]bool // the outcomes of all cycles
-	started   int             // cycles
+	seen      map[string]bool  // the outcomes of all cycles
+	started   int              // cycles
+	isStored  map[cycleID]bool // the later cycles that an earlier run of the campaign has finished
 }
 
 // scheduleStats are the results of one schedule.
@@ -77,11 +78,13 @@ type scheduleStats struct {
 	duration time.Duration // of all finished cycles
 }
 
+func (s scheduleStats) hasBegun() bool { return s.started > 0 || s.finished > 0 }
+
 func newAdaptiveSource(p *Plan, numbers *numbering, limit *timeLimit) *adaptiveSource {
 	seed := uint64(p.Seed)
 	return &adaptiveSource{
 		plan: p, numbers: numbers, limit: limit, random: rand.New(rand.NewPCG(seed, seed)),
-		schedules: make([]scheduleStats, len(p.Schedules)), seen: map[string]bool{},
+		schedules: make([]scheduleStats, len(p.Schedules)), seen: map[string]bool{}, isStored: map[cycleID]bool{},
 	}
 }
 
@@ -92,15 +95,21 @@ func (s *adaptiveSource) next() *try {
 	}
 	i := s.choose()
 	stats := &s.schedules[i]
-	shard := p.shard(i, max(p.First+stats.started, s.numbers.takeRest()))
-	cycles := 1
-	if p.Reuse > 1 && (stats.started > 0 || len(s.schedules) == 1) { // else some schedules might never run
-		cycles = min(p.Reuse, p.Cycles-s.started)
-		shard.Last = shard.First + cycles - 1
+	spec := p.Schedules[i].String()
+	first := max(p.First+stats.started, s.numbers.takeRest())
+	for s.isStored[cycleID{spec, first}] {
+		first++
+	}
+	shard := p.shard(i, first)
+	s.started++
+	if p.Reuse > 1 && (stats.hasBegun() || len(s.schedules) == 1) { // else some schedules might never run
+		for shard.Last-first+1 < p.Reuse && s.started < p.Cycles && !s.isStored[cycleID{spec, shard.Last + 1}] {
+			shard.Last++
+			s.started++
+		}
 		shard.Until = s.limit.deadline
 	}
 	stats.started = shard.Last - p.First + 1
-	s.started += cycles
 	return &try{Shard: shard}
 }
 
@@ -109,7 +118,7 @@ func (s *adaptiveSource) choose() int {
 	total := 0.0
 	weights := make([]float64, len(s.schedules))
 	for i, stats := range s.schedules {
-		if stats.started == 0 {
+		if !stats.hasBegun() {
 			return i
 		}
 		if stats.finished > 0 {
@@ -136,9 +145,9 @@ func (s *adaptiveSource) add(r *metrics.Record) {
 			continue
 		}
 		stats := &s.schedules[i]
-		if last := r.Cycle - s.plan.First + 1; last > stats.started { // of a resumed campaign
-			s.started += last - stats.started
-			stats.started = last
+		if r.Cycle >= s.plan.First+stats.started { // of a resumed campaign
+			s.isStored[idOf(*r)] = true
+			s.started++
 		}
 		stats.finished++
 		stats.duration += time.Duration(r.DurationMS * float64(time.Millisecond))

@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -50,6 +51,23 @@ func TestAdaptiveSource(t *testing.T) {
 	}
 	if problem := reportOf(late).Stopped; !strings.HasPrefix(problem, "2 of 2 schedules did not run") {
 		t.Errorf("no schedule ran: %q", problem)
+	}
+}
+
+func TestResumedTimedCampaignRunsTheMissingCycles(t *testing.T) {
+	t.Parallel()
+	plan := &Plan{Campaign: Campaign{Course: Course{Faults: []string{"pause"}, First: 1, Cycles: 6, For: time.Hour, Reuse: 3}}}
+	plan.Schedules = []schedule.Schedule{{Name: "pause", Rounds: []schedule.Round{{Faults: []fault.Fault{{Text: "pause"}}}}}}
+	source := newSource(plan, nil, &timeLimit{deadline: time.Now().Add(time.Hour)})
+	for _, number := range []int{1, 3, 4} {
+		source.add(&metrics.Record{FaultSpec: plan.Schedules[0].String(), Cycle: number, Verdict: metrics.Pass})
+	}
+	var got [][2]int
+	for s := source.next(); s != nil; s = source.next() {
+		got = append(got, [2]int{s.First, s.Last})
+	}
+	if want := [][2]int{{2, 2}, {5, 6}}; !slices.Equal(got, want) {
+		t.Errorf("the shards are %v, want %v", got, want)
 	}
 }
 

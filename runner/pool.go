@@ -31,7 +31,7 @@ func (p *Plan) accepts(e *event.Event) bool {
 	if !r.Generated {
 		e.Label = p.label(i)
 	}
-	return !r.Interrupted || r.Verdict == metrics.Fail
+	return !r.IsSpoiled()
 }
 
 // maxPoolCycles bounds the cycles of a shard in a pool, so that a worker that comes late still gets its share.
