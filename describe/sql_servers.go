@@ -26,6 +26,7 @@ func (p suiteProvider) SQLServers(nodes []cluster.NodeConfig) (servers []sqlstat
 		server := administrator(engine, slices.Concat(section.container.Env, env))
 		if server.Engine != "" {
 			server.Node = i
+			server.Role = t.roles.Of(i).Name
 			server.Address = v.Address
 			servers = append(servers, server)
 		}

@@ -2,142 +2,193 @@ package sqlstate
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
-	"strconv"
+	"strings"
+	"time"
 )
 
-// Limits of a Sampler, which must read all tables several times in a second.
-const (
-	maxSampledRows   = 20_000  // of a table; it leaves a larger one out
-	maxSampledValues = 500_000 // rows times columns, in all other tables
-)
+// stepTimeout bounds one snapshot, or the start or the end of one change log.
+const stepTimeout = 5 * time.Second
 
-// Sample is the data of some servers at one moment.
-type Sample struct {
-	Tables map[Object]*SampledTable
-	Large  []Object // the tables that exceed maxSampledRows
-}
-
-// SampledTable also has the numbers themselves, so that an amount can be followed in its row. They must not leave the process.
-type SampledTable struct {
-	Table
-
-	Numbers [][]float64 // by column and row; empty for a column of another type
-}
-
-// AddRow adds the values of a row as text. A NULL is nil.
-func (t *SampledTable) AddRow(values [][]byte) {
-	t.addRow(values)
-	if t.Numbers == nil {
-		t.Numbers = make([][]float64, len(t.Columns))
-	}
-	for i, value := range values {
-		if t.Columns[i].IsNumber {
-			number, _ := strconv.ParseFloat(string(value), 64) // NULL counts as 0
-			t.Numbers[i] = append(t.Numbers[i], number)
-		}
-	}
-}
-
-// Ignore removes the tables and columns that match some patterns. A column of a key stays, because it identifies the rows.
-func (s *Sample) Ignore(patterns []string) {
-	for name, table := range s.Tables {
-		if name.Matches(patterns) {
-			delete(s.Tables, name)
-			continue
-		}
-		for i, c := range slices.Backward(slices.Clone(table.Columns)) {
-			if !c.IsKey && name.column(c.Name).Matches(patterns) {
-				table.removeColumn(i)
-			}
-		}
-	}
-}
-
-func (t *SampledTable) removeColumn(i int) {
-	t.Columns = slices.Delete(t.Columns, i, i+1)
-	if t.Numbers != nil {
-		t.Numbers = slices.Delete(t.Numbers, i, i+1)
-	}
-}
-
-// CellOf returns the cell of a value.
-func CellOf(text string) Cell { return cellOf(append([]byte{}, text...)) }
-
-// Sampler reads the same servers again and again. Unlike Read, it keeps its connections and its list of tables until Close.
+// Sampler reads the same servers again and again. Unlike Read, it keeps its connections until Close. It reads a small table whole, and
+// follows a large one with a change log.
 type Sampler struct {
 	Servers []Server
+	// Except has patterns for the tables and columns that it does not read. A column of a key stays, because it identifies the rows.
+	Except  []string
+	Catalog *Catalog // must not be nil
 
 	databases []*sampledDatabase // nil while it is closed
-	large     []Object
+	logs      []*changeLog       // that may still exist
+	large     []Object           // as in Sample; it outlasts Close
 }
 
-type sampledDatabase struct {
-	session
+// ErrInterrupted means that a change log has missed something, so that its table is read whole from now on.
+var ErrInterrupted = errors.New("its change log is incomplete")
 
-	tables map[Object]*Table // without rows
+// Catalog is what the samplers of all clusters of a campaign share about its tables.
+type Catalog struct {
+	// Names gives each table a name that no other table has. A table keeps its name, even if a namesake appears later.
+	Names []NamedTable
+	// Unlogged has the large tables for which a change log does not work.
+	Unlogged []Object
 }
 
-// Read returns the data at this moment. It connects again once, because a fault may have ended its connections.
+// NamedTable is a table with the name that Sample gives it.
+type NamedTable struct {
+	Object Object
+	Name   string
+}
+
+// name names the new ones among some tables. The function returns the role of a node.
+func (c *Catalog) name(tables []Object, roleOf func(node int) string) map[Object]string {
+	names := map[Object]string{}
+	namesakes := map[string][]Object{}
+	for _, t := range c.Names {
+		names[t.Object] = t.Name
+		namesakes[t.Object.Table] = append(namesakes[t.Object.Table], t.Object)
+	}
+	tables = slices.DeleteFunc(tables, func(t Object) bool { return names[t] != "" })
+	for _, t := range tables {
+		namesakes[t.Table] = append(namesakes[t.Table], t)
+	}
+	for _, t := range tables {
+		parts := []string{t.Table}
+		if len(namesakes[t.Table]) > 1 {
+			parts = []string{t.Database, t.Table}
+		}
+		if slices.ContainsFunc(namesakes[t.Table], func(other Object) bool { return other != t && other.Database == t.Database }) {
+			parts = []string{roleOf(t.Node), t.Database, t.Table}
+		}
+		names[t] = strings.Join(parts, ".")
+		c.Names = append(c.Names, NamedTable{Object: t, Name: names[t]})
+	}
+	return names
+}
+
+// Read returns the data at this moment. It connects again once, because a fault may have ended its connections. After an error, later
+// samples cannot be compared with earlier ones.
 func (s *Sampler) Read(ctx context.Context) (*Sample, error) {
-	wasOpen := s.databases != nil
+	mayReconnect := s.databases != nil && len(s.logs) == 0 // a new change log does not continue an earlier sample
 	sample, err := s.read(ctx)
 	if err == nil {
 		return sample, nil
 	}
 	s.Close()
-	if wasOpen && ctx.Err() == nil {
-		return s.Read(ctx)
+	if mayReconnect && ctx.Err() == nil {
+		if sample, again := s.Read(ctx); len(s.logs) == 0 {
+			return sample, again
+		}
 	}
 	return nil, err
 }
 
-// Close ends the connections. The next Read opens new ones.
+// Close removes the change logs and ends the connections. The next Read begins anew.
 func (s *Sampler) Close() {
 	for _, d := range s.databases {
 		d.close()
 	}
 	s.databases = nil
-	s.large = nil
+	for _, log := range slices.Clone(s.logs) {
+		if errors.Is(s.endLog(context.Background(), log), context.DeadlineExceeded) { // the others would wait as long
+			return
+		}
+	}
 }
 
 func (s *Sampler) read(ctx context.Context) (*Sample, error) {
+	for {
+		if err := s.readOnce(ctx); err != nil {
+			return nil, err
+		}
+		sample := &Sample{Tables: map[Object]*SampledTable{}}
+		isComplete := true
+		for _, d := range s.databases {
+			for _, t := range d.tables {
+				isReady, err := s.adjust(ctx, d, t)
+				if err != nil {
+					return nil, fmt.Errorf("%v: %w", t.name, err)
+				}
+				isComplete = isComplete && isReady
+				if t.mode != tooLarge {
+					sample.Tables[t.name] = t.last
+				}
+			}
+		}
+		if isComplete {
+			sample.Large = slices.Clone(s.large)
+			return sample, nil
+		}
+	}
+}
+
+// adjust changes the way in which a table is read, if its last reading asks for that. It reports whether that reading may be used.
+func (s *Sampler) adjust(ctx context.Context, d *sampledDatabase, t *trackedTable) (isReady bool, err error) {
+	switch {
+	case t.mode == outgrown:
+		return false, s.beginLog(ctx, d, t)
+	case t.mode == broken:
+		s.giveUpLog(ctx, t, t.log)
+		return false, nil
+	case t.mode == unlogged && t.log != nil: // this reading does not continue the earlier ones
+		return false, ErrInterrupted
+	case t.mode == tooLarge && !slices.Contains(s.large, t.name):
+		s.large = append(s.large, t.name)
+	}
+	return true, nil
+}
+
+func (s *Sampler) beginLog(ctx context.Context, d *sampledDatabase, t *trackedTable) error {
+	log := newChangeLog(d, t)
+	s.logs = append(slices.DeleteFunc(s.logs, log.isSame), log)
+	if log.begin(ctx, d.session) == nil {
+		t.log = log
+		t.mode = switching
+		return nil
+	}
+	if err := d.within(ctx, "SELECT 1"); err != nil { // the table is not the reason
+		return err
+	}
+	s.giveUpLog(ctx, t, log)
+	return nil
+}
+
+func (s *Sampler) giveUpLog(ctx context.Context, t *trackedTable, log *changeLog) {
+	_ = s.endLog(ctx, log)
+	s.Catalog.Unlogged = append(s.Catalog.Unlogged, t.name)
+	t.mode = unlogged
+}
+
+// endLog leaves a log that it cannot remove to the next Close.
+func (s *Sampler) endLog(ctx context.Context, log *changeLog) error {
+	err := log.end(ctx)
+	if err == nil {
+		s.logs = slices.DeleteFunc(s.logs, log.isSame)
+	}
+	return err
+}
+
+func (s *Sampler) readOnce(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
+	defer cancel()
 	if s.databases == nil {
 		for _, server := range s.Servers {
 			if err := s.openServer(ctx, server); err != nil {
-				return nil, err
+				return err
 			}
 		}
 	}
-	sample := &Sample{Tables: map[Object]*SampledTable{}}
-	values := 0
+	if err := s.listTables(ctx); err != nil {
+		return err
+	}
 	for _, d := range s.databases {
-		if err := d.exec(ctx, d.begin); err != nil {
-			return nil, err
-		}
-		for name := range d.tables {
-			table, err := d.readTable(ctx, name)
-			if err != nil {
-				return nil, fmt.Errorf("%v: %w", name, err)
-			}
-			if table.Rows > maxSampledRows {
-				delete(d.tables, name)
-				s.large = append(s.large, name)
-				continue
-			}
-			sample.Tables[name] = table
-			values += table.Rows * len(table.Columns)
-			if values > maxSampledValues {
-				return nil, fmt.Errorf("%w: its rows times their columns exceed %d", ErrTooLarge, maxSampledValues)
-			}
-		}
-		if err := d.exec(ctx, "COMMIT"); err != nil {
-			return nil, err
+		if err := d.read(ctx); err != nil {
+			return err
 		}
 	}
-	sample.Large = s.large
-	return sample, nil
+	return nil
 }
 
 func (s *Sampler) openServer(ctx context.Context, server Server) error {
@@ -145,16 +196,13 @@ func (s *Sampler) openServer(ctx context.Context, server Server) error {
 	if err != nil || first.databases == "" {
 		return err
 	}
-	var others []string
-	if err := first.query(ctx, first.databases, func(row [][]byte) { others = append(others, string(row[0])) }); err != nil {
-		return err
-	}
+	others, err := first.texts(ctx, first.databases)
 	for _, name := range others {
-		if _, err := s.openDatabase(ctx, server, name); err != nil {
-			return err
+		if err == nil {
+			_, err = s.openDatabase(ctx, server, name)
 		}
 	}
-	return nil
+	return err
 }
 
 func (s *Sampler) openDatabase(ctx context.Context, server Server, name string) (*sampledDatabase, error) {
@@ -163,14 +211,59 @@ func (s *Sampler) openDatabase(ctx context.Context, server Server, name string) 
 	if err != nil {
 		return nil, fmt.Errorf("connect to the database as %s: %w", server.User, err)
 	}
-	d := &sampledDatabase{session: session{connection: c, dialect: dialect, node: server.Node}}
+	d := &sampledDatabase{session: session{connection: c, dialect: dialect, node: server.Node}, server: server, name: name, capture: captureOf(server.Engine)}
 	s.databases = append(s.databases, d)
-	d.tables, err = d.listTables(ctx)
-	return d, err
+	return d, nil
 }
 
-func (d *sampledDatabase) readTable(ctx context.Context, name Object) (*SampledTable, error) {
-	empty := d.tables[name]
-	table := &SampledTable{Table: Table{Columns: append([]Column{}, empty.Columns...)}}
-	return table, d.query(ctx, d.selectRows(empty, maxSampledRows+1), table.AddRow)
+// listTables updates the tables of each database whose schema has changed.
+func (s *Sampler) listTables(ctx context.Context) error {
+	listed := map[*sampledDatabase]map[Object]*Table{}
+	var all []Object
+	for _, d := range s.databases {
+		tables, err := d.listIfChanged(ctx)
+		if err != nil {
+			return err
+		}
+		for object := range tables {
+			all = append(all, object)
+		}
+		if tables != nil {
+			listed[d] = tables
+		}
+	}
+	if len(listed) == 0 {
+		return nil
+	}
+	names := s.Catalog.name(all, func(node int) string {
+		return s.Servers[slices.IndexFunc(s.Servers, func(server Server) bool { return server.Node == node })].Role
+	})
+	for d, tables := range listed {
+		var tracked []*trackedTable
+		for object, table := range tables {
+			if t := s.track(object, names[object], table); t != nil {
+				tracked = append(tracked, t)
+			}
+		}
+		if err := d.replaceTables(ctx, tracked); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// track returns nil for a table that is not read.
+func (s *Sampler) track(object Object, name string, table *Table) *trackedTable {
+	t := &trackedTable{object: object, name: object, shape: table}
+	t.name.Table = name
+	if t.object.Matches(s.Except) || t.name.Matches(s.Except) || slices.Contains(s.large, t.name) {
+		return nil
+	}
+	table.Columns = slices.DeleteFunc(table.Columns, func(c Column) bool {
+		return !c.IsKey && (t.object.column(c.Name).Matches(s.Except) || t.name.column(c.Name).Matches(s.Except))
+	})
+	if slices.Contains(s.Catalog.Unlogged, t.name) {
+		t.mode = unlogged
+	}
+	return t
 }

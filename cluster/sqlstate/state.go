@@ -31,6 +31,7 @@ const (
 // Server is a database server, and an account that may read all of it.
 type Server struct {
 	Node           int
+	Role           string `json:",omitempty"`
 	Engine         Engine
 	Address        string
 	User, Password string

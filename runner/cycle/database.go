@@ -17,9 +17,6 @@ import (
 	"chaosctl/runner/schedule"
 )
 
-// sampleTimeout bounds one reading of the database.
-const sampleTimeout = 5 * time.Second
-
 // describedApplication is an adapter whose operations may change an SQL database.
 type describedApplication interface {
 	application.Server
@@ -69,6 +66,8 @@ func (d *databaseObserver) open(bursts *clients.Bursts) {
 		d.knowledge.IsLearned = true
 		d.knowledge.Problem = "no role is a single server of PostgreSQL, MariaDB or MySQL"
 	}
+	d.sampler.Except = except
+	d.sampler.Catalog = &d.knowledge.Catalog
 	config := d.configOf(app)
 	config.IsGuaranteed = isGuaranteed
 	config.Except = except
@@ -106,7 +105,7 @@ func (d *databaseObserver) invariants() []history.Invariant {
 	return d.audit.auditor.Invariants()
 }
 
-// close ends the connections to the database after a chain, because an open one could delay its stop.
+// close follows a chain. An open connection could delay the stop of the database, and a node that restarts must find no change log.
 func (d *databaseObserver) close() {
 	d.sampler.Close()
 	if d.observer != nil {
@@ -120,6 +119,7 @@ func (d *databaseObserver) survey(ctx context.Context) json.RawMessage {
 		return nil
 	}
 	d.learn(ctx)
+	d.sampler.Close() // the profile would have the writes to its change logs
 	text, _ := json.Marshal(d.knowledge) // without them, each cluster learns its own
 	return text
 }
@@ -215,9 +215,7 @@ func (d *databaseObserver) endsCycle() bool {
 
 // Read implements effects.Service.
 func (d *databaseObserver) Read(ctx context.Context) (*sqlstate.Sample, error) {
-	limited, cancel := context.WithTimeout(ctx, sampleTimeout)
-	defer cancel()
-	return d.sampler.Read(limited)
+	return d.sampler.Read(ctx)
 }
 
 // TakeSources implements effects.Service.

@@ -19,6 +19,7 @@ type Knowledge struct {
 	Baselines map[string]*baseline // by operation
 	Unlearned []string
 	LeftOut   []history.LeftOut
+	Catalog   sqlstate.Catalog
 
 	lasting   map[string]bool // the differences that have outlasted a wait, as describe names them
 	confirmed map[string]bool // those that have had their controls

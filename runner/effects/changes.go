@@ -80,14 +80,13 @@ func isNear(a, b float64) bool {
 func changesBetween(before, after *sqlstate.Sample) changes {
 	all := changes{}
 	for name, now := range after.Tables {
-		then := before.Tables[name]
-		if then == nil || !slices.EqualFunc(then.Columns, now.Columns, func(a, b sqlstate.Column) bool { return a.Name == b.Name }) {
+		if before.Tables[name] == nil {
 			continue
 		}
-		isEqual := slices.EqualFunc(then.Columns, now.Columns, func(a, b sqlstate.Column) bool { return slices.Equal(a.Cells, b.Cells) })
-		t := tableChanges{changes: all, name: name, then: then, now: now, noValues: noValues()}
+		t := tableChanges{changes: all, name: name, noValues: noValues()}
+		t.then, t.now = now.Since(before.Tables[name])
 		switch {
-		case isEqual:
+		case t.now == nil:
 		case slices.ContainsFunc(now.Columns, func(c sqlstate.Column) bool { return c.IsKey }):
 			t.addByKey()
 		default:
@@ -106,7 +105,7 @@ func noValues() []sqlstate.Cell {
 type tableChanges struct {
 	changes   changes
 	name      sqlstate.Object
-	then, now *sqlstate.SampledTable
+	then, now *sqlstate.SampledTable // without the rows that have stayed the same
 	noValues  []sqlstate.Cell
 }
 
@@ -120,12 +119,16 @@ func (t tableChanges) addSigned(column string, positive, negative measure, n flo
 	t.add(column, negative, max(-n, 0))
 }
 
-// addTotals is for a table without a primary key, whose rows cannot be followed. Its sums only count while its rows stay.
+// addTotals is for a table without a primary key, whose rows cannot be followed. A change of its sums belongs to the new rows
+// if it has grown, and to the older rows if it has kept its size.
 func (t tableChanges) addTotals() {
 	t.addSigned("", rowsAdded, rowsRemoved, float64(t.now.Rows-t.then.Rows))
 	for i, c := range t.now.Columns {
-		if c.IsNumber && t.now.Rows == t.then.Rows {
-			t.addSigned(c.Name, amountRaised, amountLowered, c.Sum-t.then.Columns[i].Sum)
+		switch amount := c.Sum - t.then.Columns[i].Sum; {
+		case t.now.Rows == t.then.Rows:
+			t.addSigned(c.Name, amountRaised, amountLowered, amount)
+		case t.now.Rows > t.then.Rows:
+			t.add(c.Name, amountAdded, amount)
 		}
 		older := map[sqlstate.Cell]int{}
 		for _, cell := range t.then.Columns[i].Cells {

@@ -21,7 +21,7 @@ import (
 
 // Service is a running application, with the client of the rounds in which one operation runs alone.
 type Service interface {
-	// Read returns the data at this moment.
+	// Read returns the data at this moment, without the tables and columns that may differ.
 	Read(ctx context.Context) (*sqlstate.Sample, error)
 	// TakeSources returns the tables that the application has read since the last call, without their schemas and in lower case.
 	TakeSources() []string
@@ -118,19 +118,15 @@ func (o *Observer) HasFailed() bool { return len(o.Result().Failing()) > 0 }
 // fails reports whether an effect would fail the cycle if it lasted.
 func (o *Observer) fails(e history.Effect) bool { return o.IsGuaranteed || len(e.Damage) > 0 }
 
-// read leaves out the tables that may differ.
+// read records the tables that cannot be compared.
 func (o *Observer) read(ctx context.Context) (*sqlstate.Sample, error) {
 	sample, err := o.Read(ctx)
-	if errors.Is(err, sqlstate.ErrTooLarge) {
-		o.Problem = err.Error()
-	}
 	if err != nil {
 		return nil, err
 	}
 	for _, table := range sample.Large {
 		o.leaveOut(history.LeftOut{Place: history.Place{Table: table.Table}, IsLarge: true})
 	}
-	sample.Ignore(o.Except)
 	return sample, nil
 }
 
