@@ -102,7 +102,7 @@ func addTable(schema map[Object]Cell, table Object, definition string) {
 		part := table
 		if match := mysqlTablePart.FindStringSubmatch(line); match != nil {
 			part.Name = match[1] + strings.ReplaceAll(match[3], "``", "`")
-			part.Kind = cmp.Or(map[string]string{"": KindColumn, "CONSTRAINT ": "constraint"}[match[1]+match[2]], "index")
+			part.Kind = cmp.Or(map[string]string{"": KindColumn, "CONSTRAINT": "constraint"}[strings.TrimSpace(match[1]+match[2])], "index")
 		}
 		schema[part] += cellOf([]byte(strings.TrimSuffix(line, ",")))
 	}

@@ -82,7 +82,7 @@ func (d *databaseSweep) runCommand(ctx context.Context, p Point, log *requestLog
 	err := x.run(ctx, d.space.command, l)
 	passage.close(ctx)
 	log.close()
-	if err = cmp.Or(err, canceler.Err); err != nil {
+	if err := cmp.Or(err, canceler.Err); err != nil {
 		return nil, err
 	}
 	if p.Fault != "" {
