@@ -57,7 +57,7 @@ func (c *mysqlCapture) create(ctx context.Context, s session, l *changeLog) (str
 		return "", err
 	}
 	engine, err := s.texts(ctx, "SELECT engine FROM information_schema.tables WHERE engine IN ('InnoDB', 'MyISAM', 'Aria', 'MEMORY') AND table_schema = "+
-		mysqlString(l.object.Database)+" AND table_name = "+mysqlString(l.object.Table))
+		s.text(l.object.Database)+" AND table_name = "+s.text(l.object.Table))
 	if err != nil || len(engine) == 0 {
 		return "", cmp.Or(err, errors.ErrUnsupported)
 	}
@@ -144,7 +144,7 @@ func (*mysqlCapture) stamps(ctx context.Context, s session, l *changeLog) ([]str
 	}
 	for _, view := range []string{"innodb_sys_tables", "innodb_tables"} { // of MariaDB, and of MySQL
 		ids, _ := s.texts(ctx, "SELECT table_id FROM information_schema."+view+" WHERE substring_index(name, '#', 1) = "+
-			mysqlString(l.object.Database+"/"+l.object.Table))
+			s.text(l.object.Database+"/"+l.object.Table))
 		if len(ids) > 0 {
 			return append(triggers, ids...), nil
 		}
@@ -163,9 +163,4 @@ func (*mysqlCapture) forget(ctx context.Context, s session, l *changeLog, ids []
 		}
 	}
 	return nil
-}
-
-// mysqlString relies on the empty sql_mode of the connection.
-func mysqlString(text string) string {
-	return "'" + strings.NewReplacer(`\`, `\\`, `'`, `''`).Replace(text) + "'"
 }

@@ -52,7 +52,7 @@ func (postgresCapture) create(ctx context.Context, s session, l *changeLog) (str
 	columns := l.values("0 AS "+logID+", 0 AS "+logSign, "t")
 	record := fmt.Sprintf(postgresRecord, l.name, l.values("0, "+rowRemoved, "OLD"), l.values("0, "+rowAdded, "NEW"))
 	trigger := fmt.Sprintf(postgresCreateTrigger, l.name, table)
-	return l.name + ".entries", s.exec(ctx, fmt.Sprintf(postgresCreateLog, l.name, table, columns, postgresString(record), postgresString(trigger)))
+	return l.name + ".entries", s.exec(ctx, fmt.Sprintf(postgresCreateLog, l.name, table, columns, s.text(record), s.text(trigger)))
 }
 
 func (postgresCapture) drop(ctx context.Context, s session, l *changeLog) error {
@@ -70,7 +70,3 @@ func (postgresCapture) forget(ctx context.Context, s session, l *changeLog, _ []
 }
 
 func postgresTable(l *changeLog) string { return strings.TrimPrefix(l.shape.quoted, "ONLY ") }
-
-func postgresString(text string) string {
-	return "E'" + strings.NewReplacer(`\`, `\\`, `'`, `''`).Replace(text) + "'"
-}

@@ -121,7 +121,7 @@ func (s session) literal(value []byte) string {
 	return s.text(string(value))
 }
 
-// escapedString quotes a value for a server that treats a backslash as an escape.
+// escapedString quotes a value for a server that treats a backslash as an escape, as MySQL does with the empty sql_mode of a session.
 func escapedString(value string) string {
 	return "'" + strings.NewReplacer(`\`, `\\`, `'`, `''`).Replace(value) + "'"
 }

@@ -119,7 +119,7 @@ func (d *databaseObserver) survey(ctx context.Context) json.RawMessage {
 		return nil
 	}
 	d.learn(ctx)
-	d.sampler.Close() // the profile would have the writes to its change logs
+	d.sampler.Close()                    // the profile would have the writes to its change logs
 	text, _ := json.Marshal(d.knowledge) // without them, each cluster learns its own
 	return text
 }

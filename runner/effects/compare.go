@@ -199,7 +199,7 @@ func (c comparison) state(b *baseline, q quantity, found float64) history.PartSt
 	case !isKnown, !isStartKnown:
 		return ""
 	case q.Measure == amountAdded: // the rows show the rest. A sum of 1 is mostly a count of attempts or a version.
-		if whole > 1 && isNear(found, 2*whole) && !statusColumn.MatchString(snakeCase(q.Column)) {
+		if whole > 1 && isNear(found, 2*whole) && !statusColumn.MatchString(sqlstate.SnakeCase(q.Column)) {
 			return history.PartTwice
 		}
 		return ""

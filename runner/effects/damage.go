@@ -3,7 +3,6 @@ package effects
 import (
 	"regexp"
 	"slices"
-	"strings"
 
 	"chaosctl/cluster/sqlstate"
 	"chaosctl/internal/stdlib/each"
@@ -17,27 +16,16 @@ var (
 	bookkeepingColumn = regexp.MustCompile(`^(last_?(login|seen|used|access|activ)|(date_)?(updated|modified)|(next|last|max)_?(val|id|index|number))`)
 	logTable          = anyWord(`log|audit\w*|activity|activities|action|history|histories|event|visit|attempt|revision|trail`)
 	statusColumn      = anyWord(`status|state|stage|phase`)
-	attemptsColumn    = regexp.MustCompile(`attempt|retr[yi]|tries`)
-	wordBoundary      = regexp.MustCompile(`([a-z0-9])([A-Z])`)
 )
 
 func anyWord(words string) *regexp.Regexp {
 	return regexp.MustCompile(`(^|[_.])(` + words + `)s?($|[_.])`)
 }
 
-// snakeCase turns "AuditLog" into "audit_log".
-func snakeCase(name string) string {
-	return strings.ToLower(wordBoundary.ReplaceAllString(name, "${1}_$2"))
-}
-
 // readers has the tables that the statements of a service have read, without their schemas and in lower case.
 type readers struct {
 	ofReads []string // in the operations that change nothing
 	ofAll   []string
-}
-
-func isAmong(table sqlstate.Object, names []string) bool {
-	return slices.Contains(names, strings.ToLower(table.Table[strings.LastIndex(table.Table, ".")+1:]))
 }
 
 // weight says which differences at a place are damage. Its zero value is for new rows that matter: any difference, apart from the
@@ -59,15 +47,15 @@ const (
 // and adds a row to ledger and one to breadcrumbs. If an operation reads the balance back and ignores both tables, breadcrumbs is
 // unread. The ledger still matters, because it has the amount. Without such an operation, only its name can show a log.
 func (b *baseline) weigh(q quantity, r readers) weight {
-	name := snakeCase(q.Table.Table)
+	name := sqlstate.SnakeCase(q.Table.Table)
 	isBookkeeping := bookkeepingTable.MatchString(name) && !b.hasAmount(q.Table, amountRaised, amountLowered)
-	isRead := isAmong(q.Table, r.ofAll)
+	isRead := slices.Contains(r.ofAll, q.Table.SourceName())
 	mayBeLog := !isRead && b.onlyAppendsTo(q.Table) && b.changesOther(q.Table, func(sqlstate.Object) bool { return true })
 	isReadBack := func(other sqlstate.Object) bool {
-		return isAmong(other, r.ofReads) && !bookkeepingTable.MatchString(snakeCase(other.Table))
+		return slices.Contains(r.ofReads, other.SourceName()) && !bookkeepingTable.MatchString(sqlstate.SnakeCase(other.Table))
 	}
 	switch {
-	case isBookkeeping, bookkeepingColumn.MatchString(snakeCase(q.Column)), mayBeLog && logTable.MatchString(name):
+	case isBookkeeping, bookkeepingColumn.MatchString(sqlstate.SnakeCase(q.Column)), mayBeLog && logTable.MatchString(name):
 		return incidental
 	case mayBeLog && b.changesOther(q.Table, isReadBack) && !b.hasAmount(q.Table, amountAdded):
 		return unread
@@ -142,9 +130,9 @@ func (c comparison) damageAfter(first, both history.Effect) []history.Place {
 // numberState judges the sum of a column in new rows that are all there. Suppose that an order always ends with the status 2, and
 // now has 1. It lacks a change then. A higher number is no such evidence, because a correct worker counts its attempts after a fault.
 func numberState(column string, found, usual float64) history.PartState {
-	column = snakeCase(column)
+	column = sqlstate.SnakeCase(column)
 	switch {
-	case isNear(found, usual), attemptsColumn.MatchString(column):
+	case isNear(found, usual), sqlstate.CountsAttempts(column):
 		return ""
 	case statusColumn.MatchString(column):
 		return history.PartMissing

@@ -3,22 +3,15 @@ package crashcommand
 import (
 	"regexp"
 	"slices"
-	"strings"
 
 	"chaosctl/cluster/sqlstate"
 )
 
 // The last word of a name says what a table holds: job_runs and JobRun are logs, and run_fees is none.
 var (
-	logWords       = `log|audit|trail|history|run|attempt|execution|heartbeat|session|stat|statistic|metric`
-	logTable       = regexp.MustCompile(`(^|[_.])(` + logWords + `)s?(_(entry|entries|record|line)s?)?$`)
-	attemptsColumn = regexp.MustCompile(`(^|_)(attempts?|retry|retries|tries)(_count)?$`)
-	wordBoundary   = regexp.MustCompile(`([a-z0-9])([A-Z])`)
+	logWords = `log|audit|trail|history|run|attempt|execution|heartbeat|session|stat|statistic|metric`
+	logTable = regexp.MustCompile(`(^|[_.])(` + logWords + `)s?(_(entry|entries|record|line)s?)?$`)
 )
-
-func snakeCase(name string) string {
-	return strings.ToLower(wordBoundary.ReplaceAllString(name, "${1}_$2"))
-}
 
 // logs tells the records that a command keeps of its runs from its work. Each attempt may rightly add to those.
 //
@@ -36,15 +29,15 @@ func findLogs(work []sqlstate.Difference, r *databaseRun) logs {
 }
 
 func suggestsLog(d sqlstate.Difference) bool {
-	isOther := func(column sqlstate.Object) bool { return !attemptsColumn.MatchString(snakeCase(column.Name)) }
+	isOther := func(column sqlstate.Object) bool { return !sqlstate.CountsAttempts(column.Name) }
 	countsAttempts := len(d.Columns) > 0 && !slices.ContainsFunc(d.Columns, isOther)
-	return d.IsOfData && (countsAttempts || logTable.MatchString(snakeCase(d.Table)))
+	return d.IsOfData && (countsAttempts || logTable.MatchString(sqlstate.SnakeCase(d.Table)))
 }
 
 // split separates the differences that fail a point from those that are only listed.
 func (l logs) split(all []sqlstate.Difference) (damage, ofLogs []sqlstate.Difference) {
 	for _, d := range all {
-		isRead := l.sources[strings.ToLower(d.Table[strings.LastIndex(d.Table, ".")+1:])]
+		isRead := l.sources[d.SourceName()]
 		misleadsLaterRuns := isRead && d.LacksRows
 		if l.hasOtherWork && suggestsLog(d) && !misleadsLaterRuns {
 			ofLogs = append(ofLogs, d)
