@@ -10,6 +10,7 @@ waiting = queue.Queue()
 class Handler(BaseHTTPRequestHandler):
     def do_PUT(self):
         key, body = self.path.split("/")[2], self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        assert len(body) == int(self.headers.get("Content-Length", 0)), "the sender has died halfway"
         data[key] = body.decode() if self.command == "PUT" else None
         log.write(json.dumps([key, data[key]]) + "\n")
         log.flush()
@@ -28,8 +29,7 @@ class Handler(BaseHTTPRequestHandler):
         self.wfile.write(text.encode())
 
 def replicate():
-    while True:
-        method, key, body = waiting.get()
+    for method, key, body in iter(waiting.get, None):
         for peer in peers:
             try:
                 urllib.request.urlopen(urllib.request.Request(f"http://{peer}/keys/{key}", body, {"X-Copy": "1"}, method=method), timeout=1).close()
