@@ -36,7 +36,7 @@ func kindOf(d *Definition) system.Kind {
 			Guarantees: g.promised(),
 		},
 		Campaign: system.Campaign{
-			Nodes: defaultNodes(d, s.topology), Writes: c.Writes, Concurrency: c.Concurrency, Rate: c.Rate,
+			Nodes: c.Nodes, FallbackNodes: fallbackNodes(d, s.topology), Writes: c.Writes, Concurrency: c.Concurrency, Rate: c.Rate,
 			Faults: c.Faults, Cycles: c.Cycles, Parallel: c.Parallel, Reuse: c.Reuse,
 		},
 		ReadTimeout:     limits.list,
@@ -75,6 +75,7 @@ func kindOf(d *Definition) system.Kind {
 	describeCompose(d, s.topology, &k)
 	requireServers(d, &k)
 	if d.Attach != nil {
+		k.Campaign.Nodes = len(d.Attach.Nodes)
 		k.Campaign.Parallel = 1
 		k.Capabilities = nil
 		k.Defaults.NeedsPeers = true // a node of its owner is not cut off to be read

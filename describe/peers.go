@@ -1,7 +1,6 @@
 package describe
 
 import (
-	"cmp"
 	"regexp"
 
 	"chaosctl/cluster/system/guarantee"
@@ -13,16 +12,13 @@ const peerVariables = "Peers|PeerHosts|PeerNames|Nodes|Hosts|Names|Node"
 // nodeName matches the host name of one of three nodes, as in --join node0:7000.
 var nodeName = regexp.MustCompile(`\bnode[0-2]\b`)
 
-// defaultNodes returns the size of the cluster, or 0 to leave it to the roles or the campaign. Servers that know nothing of each other
-// would fail any comparison, so a description without a sign of peers has one node.
-func defaultNodes(d *Definition, t *topology) int {
-	switch {
-	case d.Attach != nil:
-		return len(d.Attach.Nodes)
-	case len(d.roles) > 0 || usesPeers(d, t):
-		return d.Defaults.Nodes
+// fallbackNodes returns 0 to leave the size of the cluster to the roles or the campaign. Servers that know nothing of each other would
+// fail any comparison, so a description without a sign of peers has one node.
+func fallbackNodes(d *Definition, t *topology) int {
+	if len(d.roles) > 0 || usesPeers(d, t) {
+		return 0
 	}
-	return cmp.Or(d.Defaults.Nodes, 1)
+	return 1
 }
 
 // usesPeers reports whether a description has a template, a key or a guarantee that needs several nodes.

@@ -1,6 +1,7 @@
 package describe_test
 
 import (
+	"cmp"
 	"testing"
 
 	"chaosctl/describe"
@@ -35,7 +36,7 @@ func TestDescriptionWithoutPeersHasOneNode(t *testing.T) {
 			d, err := describe.Parse(load+"\n"+text, t.TempDir())
 			if err != nil {
 				t.Errorf("%s: %v", text, err)
-			} else if got := d.Kind().Campaign.Nodes; got != want {
+			} else if got := cmp.Or(d.Kind().Campaign.Nodes, d.Kind().Campaign.FallbackNodes); got != want {
 				t.Errorf("%s: %d nodes, want %d", text, got, want)
 			}
 		}

@@ -65,12 +65,12 @@ func destroySocket(s *netlink.Socket) error {
 // Clear frees the ports of a node whose cluster has ended, so that the next one starts as on a new host. It kills the processes that
 // commands have left there, and destroys the sockets that no process holds, such as those in TIME_WAIT. A kernel without
 // CONFIG_INET_DIAG_DESTROY keeps those sockets.
-func (n *Network) Clear(ctx context.Context, node int) error {
+func (n *Network) Clear(node int) error {
 	const killTimeout = 5 * time.Second
 	if _, err := procs.KillAll(killTimeout, func(pid int) bool { return procs.NetworkOf(pid) == n.nodes[node].inode }); err != nil {
 		return fmt.Errorf("end the processes that are left at node %d: %w", node, err)
 	}
-	return n.Do(context.WithoutCancel(ctx), node, func() error {
+	return n.Do(context.Background(), node, func() error {
 		sockets, _ := tcpSockets()
 		for _, s := range sockets {
 			if s.INode == 0 && destroySocket(s) != nil {

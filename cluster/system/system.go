@@ -126,6 +126,8 @@ type Campaign struct {
 	Rate                       float64
 	Faults                     []string // in place of the general mix
 	Cycles, Parallel, Reuse    int
+	// FallbackNodes counts without Nodes, unless the campaign has hosts: each of those then gets one node.
+	FallbackNodes int
 }
 
 // Setting is a setting of a system.

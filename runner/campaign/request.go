@@ -285,7 +285,7 @@ func (q Request) setLength(c *runner.Campaign) {
 
 func (q Request) setCycle(s *cycle.Settings, service system.Kind) (err error) {
 	d := service.Defaults
-	s.Nodes = or(q, "nodes", q.Nodes, service.Roles.Size(), runner.DefaultNodes)
+	s.Nodes = or(q, "nodes", q.Nodes, service.Roles.Size(), service.Campaign.FallbackNodes, runner.DefaultNodes)
 	s.Quorum = or(q, "quorum", q.Quorum, d.Copies, cycle.Majority(len(service.Roles.Holding(min(s.Nodes, runner.MaxNodes)))))
 	if err := runner.CheckRoles(service, *s); err != nil {
 		return err

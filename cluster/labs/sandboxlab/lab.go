@@ -111,14 +111,18 @@ func (l sandboxLab) NewCluster(server cluster.Server, configs []cluster.NodeConf
 	if err := l.network.Grow(len(aliases)); err != nil {
 		return nil, err
 	}
+	for node := range configs {
+		if err := l.network.Clear(node); err != nil {
+			return nil, err
+		}
+	}
 	runtime := NewRuntime(machine, max(len(configs), len(aliases)))
 	runtime.silencer = l.network.Traffic().Silencer()
 	nodes, err := cluster.New(server, runtime, configs, cluster.Options{LogDir: logDir})
 	if err != nil {
 		return nil, err
 	}
-	c := &localCluster{Cluster: nodes, nodes: runtime.Nodes(nodes), network: l.network, tmp: l.tmp, silencer: runtime.silencer}
-	c.stopNames = func() error { return nil }
+	c := localCluster{Cluster: nodes, nodes: runtime.Nodes(nodes), tmp: l.tmp, silencer: runtime.silencer, stopNames: func() error { return nil }}
 	if aliases == nil {
 		return c, nil
 	}
@@ -137,24 +141,16 @@ type aliased interface{ Aliases() [][]string }
 type localCluster struct {
 	*cluster.Cluster
 	nodes     []lab.Node
-	network   *sandbox.Network
 	tmp       *privatetmp.Dir
 	silencer  silence.Silencer
 	stopNames func() error
-	clear     sync.Once
 }
 
-func (c *localCluster) Close(ctx context.Context) error {
-	err := errors.Join(c.Cluster.Close(ctx), c.silencer.Reset(ctx), c.stopNames())
-	c.clear.Do(func() { // at a later call, the ports may belong to the next cluster
-		for node := range c.nodes {
-			err = errors.Join(err, c.network.Clear(ctx, node))
-		}
-	})
-	return errors.Join(err, c.tmp.Reset())
+func (c localCluster) Close(ctx context.Context) error {
+	return errors.Join(c.Cluster.Close(ctx), c.silencer.Reset(ctx), c.stopNames(), c.tmp.Reset())
 }
 
-func (c *localCluster) Nodes() []lab.Node { return c.nodes }
+func (c localCluster) Nodes() []lab.Node { return c.nodes }
 
 // Machine starts processes on this host, and knows their nodes. A *sandbox.Network is one.
 type Machine interface {

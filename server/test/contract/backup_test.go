@@ -163,7 +163,7 @@ func TestBackupMessages(t *testing.T) {
 		stderr   string // a prefix; "" wants no output
 	}{
 		{[]string{"backup", "--to", to}, 1, "Error: there is no database " + n.db + ": name it with --db or AI_MEMORY_DB\n"},
-		{[]string{"store", "-T", "t", "-c", "c"}, 0, ""},
+		{[]string{"store", "-n", "notes", "-T", "t", "-c", "c"}, 0, ""},
 		{[]string{"backup", "--to", to}, 0, ""},
 		{[]string{"backup", "--to", to}, 0, ""},
 		{[]string{"backup", "--to", n.db}, 1, "Error: creating backup dir " + n.db + "\n\nCaused by:\n    "},
