@@ -158,9 +158,9 @@ LIBRARY_NEEDS := initdb redis-server mariadbd nats-server rabbitmq-server npm py
 # What those in test/applications need besides. No program has the name of PHP's driver for MariaDB, so PHP is asked for that.
 APPLICATION_NEEDS = $(shell php -m 2>/dev/null | grep -qx mysqli || echo php-cli php-mysql)
 
-# Search five applications without their invariants for half-done operations. APPLICATIONS selects some.
+# Search nine applications without their invariants for half-done operations. APPLICATIONS selects some. Gitea needs micromamba.
 .PHONY: test-half-done
-test-half-done: NEEDS += python3 python3-venv initdb mariadbd jq $(APPLICATION_NEEDS)
+test-half-done: NEEDS += nodejs npm python3 python3-venv initdb mariadbd jq $(APPLICATION_NEEDS)
 test-half-done: deps build
 	@test/applications/half-done bin/chaosctl $(APPLICATIONS)
 

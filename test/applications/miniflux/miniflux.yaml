@@ -24,6 +24,7 @@ operations:
     - PUT /v1/feeds/{{.Values.id}}/mark-all-as-read
 invariants:
   feeds_are_kept: {each: subscribe, request: "GET /v1/feeds/{{.Values.id}}/entries", result: '.total == 3 and .entries[0].feed.title == $operation.key'}
+all_or_nothing: {except: [entries], strict: false} # a feed that was stored without its entries cannot be added again
 known:
   - signature: "outage: no response"
     request: "web → db: *"
