@@ -8,6 +8,7 @@ import (
 var (
 	wordBoundary   = regexp.MustCompile(`([a-z0-9])([A-Z])`)
 	attemptsColumn = regexp.MustCompile(`(^|_)(attempts?|retry|retries|tries)(_(count|number|no|made|left|remaining))?$`)
+	ledgerTable    = regexp.MustCompile(`(^|[_.])(payment|payout|charge|refund|invoice|balance|credit|transaction)s?_(history|histories|events?)$`)
 )
 
 // SnakeCase turns "AuditLog" into "audit_log".
@@ -17,6 +18,9 @@ func SnakeCase(name string) string {
 
 // CountsAttempts reports whether a column has a name such as "retryCount". A fault may rightly change its number.
 func CountsAttempts(column string) bool { return attemptsColumn.MatchString(SnakeCase(column)) }
+
+// SuggestsLedger reports whether a table has a name such as "payment_history". That sounds like a log, but its rows are money.
+func (o Object) SuggestsLedger() bool { return ledgerTable.MatchString(SnakeCase(o.Table)) }
 
 // SourceName returns the table of an object without its schema and in lower case, as the decoders of SQL name the sources of a statement.
 func (o Object) SourceName() string {

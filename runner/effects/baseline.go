@@ -42,6 +42,8 @@ type baseline struct {
 	Steps int
 	// Terms has the changes from the start until the end of each step.
 	Terms map[quantity][]term
+	// Amounts has the numbers that each run has raised or lowered before its response, by amounts that no term explains.
+	Amounts []quantity
 	// Late has the tables that have still changed after the response.
 	Late []sqlstate.Object
 	// Weights tells damage from harmless differences. It is empty if each difference fails.
@@ -102,8 +104,11 @@ func newBaseline(runs []run, late map[quantity]bool) (b *baseline, varying []sql
 			isRegular[q.Table] = true
 		case q.Measure.isOfRows():
 			varying = append(varying, q.Table)
+		case q.Measure.isOfOlderRows() && q.Measure.isAmount() && !late[q] && !slices.ContainsFunc(runs, func(r run) bool { return r.changes[b.Steps-1][q] == 0 }):
+			b.Amounts = append(b.Amounts, q)
 		}
 	}
+	slices.SortFunc(b.Amounts, quantity.compare)
 	for q := range seen {
 		if !isRegular[q.Table] {
 			varying = append(varying, q.Table)

@@ -25,7 +25,10 @@ type comparison struct {
 // effect returns the state of each change that the subject should have made. For one that has failed, those are the changes of its
 // last step. Changes that do not matter only count if all others are in order.
 func (c comparison) effect(found changes) history.Effect {
-	e := c.wholeEffect(found)
+	return c.withDamage(c.wholeEffect(found))
+}
+
+func (c comparison) withDamage(e history.Effect) history.Effect {
 	if essential := c.essential(e); essential.Kind() != "" {
 		essential.Damage = each.AppendNew(essential.Places(history.PartTwice), essential.Lacking()...)
 		return essential

@@ -12,8 +12,9 @@ import (
 // Names decide only where the evidence cannot. A table of sessions is read like any other, and the server cannot tell a log from a
 // table whose reader is not in the workload.
 var (
-	bookkeepingTable  = anyWord(`session|token|cache|stat|statistic|metric|analytic|seq|sequence`)
+	bookkeepingTable  = anyWord(`session|token|cache|stat|statistic|metric|analytic|seq|sequence|rate_?limit|throttle`)
 	bookkeepingColumn = regexp.MustCompile(`^(last_?(login|seen|used|access|activ)|(date_)?(updated|modified)|(next|last|max)_?(val|id|index|number))`)
+	versionColumn     = regexp.MustCompile(`^((lock|row)_?)?version$`)
 	logTable          = anyWord(`log|audit\w*|activity|activities|action|history|histories|event|visit|attempt|revision|trail`)
 	statusColumn      = anyWord(`status|state|stage|phase`)
 )
@@ -48,14 +49,16 @@ const (
 // unread. The ledger still matters, because it has the amount. Without such an operation, only its name can show a log.
 func (b *baseline) weigh(q quantity, r readers) weight {
 	name := sqlstate.SnakeCase(q.Table.Table)
-	isBookkeeping := bookkeepingTable.MatchString(name) && !b.hasAmount(q.Table, amountRaised, amountLowered)
+	column := sqlstate.SnakeCase(q.Column)
+	hasStock := b.has(func(other quantity, _ term) bool { return other.Table == q.Table && other.Measure == amountLowered })
+	isBookkeeping := bookkeepingTable.MatchString(name) && !hasStock && !b.hasAmount(q.Table, amountRaised)
 	isRead := slices.Contains(r.ofAll, q.Table.SourceName())
-	mayBeLog := !isRead && b.onlyAppendsTo(q.Table) && b.changesOther(q.Table, func(sqlstate.Object) bool { return true })
+	mayBeLog := !isRead && !q.Table.SuggestsLedger() && b.onlyAppendsTo(q.Table) && b.changesOther(q.Table, func(sqlstate.Object) bool { return true })
 	isReadBack := func(other sqlstate.Object) bool {
 		return slices.Contains(r.ofReads, other.SourceName()) && !bookkeepingTable.MatchString(sqlstate.SnakeCase(other.Table))
 	}
 	switch {
-	case isBookkeeping, bookkeepingColumn.MatchString(sqlstate.SnakeCase(q.Column)), mayBeLog && logTable.MatchString(name):
+	case isBookkeeping, bookkeepingColumn.MatchString(column), versionColumn.MatchString(column), mayBeLog && logTable.MatchString(name):
 		return incidental
 	case mayBeLog && b.changesOther(q.Table, isReadBack) && !b.hasAmount(q.Table, amountAdded):
 		return unread
@@ -89,10 +92,10 @@ func (b *baseline) addsRequestedAmount(table sqlstate.Object) bool {
 }
 
 // hasAmount reports whether an operation changes a number in a table by more than a count of one.
-func (b *baseline) hasAmount(table sqlstate.Object, measures ...measure) bool {
+func (b *baseline) hasAmount(table sqlstate.Object, m measure) bool {
 	return b.has(func(q quantity, t term) bool {
 		isAmount := t.Number != "" || t.Factor > 1 || t.Factor < 0
-		return q.Table == table && slices.Contains(measures, q.Measure) && isAmount
+		return q.Table == table && q.Measure == m && isAmount
 	})
 }
 

@@ -105,6 +105,44 @@ func numberedOrder(number int) script {
 	}
 }
 
+// purchase charges a price that no factor explains, so many times under the fault. A delay above 0 refunds the surplus.
+func purchase(times int, refundAfter time.Duration) script {
+	return func(s *shop, r request) int {
+		price := 30 + r.amount*r.amount
+		s.raise(-price)
+		if r.isHit {
+			s.raise(-price * (times - 1))
+		}
+		if r.isHit && refundAfter > 0 {
+			s.later(refundAfter, func() { s.raise(price) })
+		}
+		return 200
+	}
+}
+
+// randomBonus is mostly 1. It happens to be 2 under the fault.
+func randomBonus() script {
+	return func(s *shop, r request) int {
+		s.raise(1)
+		if r.isHit || r.number%3 == 0 {
+			s.raise(1)
+		}
+		return 200
+	}
+}
+
+// countIn changes a counter by a step, and twice under the fault.
+func countIn(table string, step int) script {
+	return func(s *shop, r request) int {
+		s.put("orders", r.key, 0)
+		s.tables[table]["only"] += step
+		if r.isHit {
+			s.tables[table]["only"] += step
+		}
+		return 200
+	}
+}
+
 func TestDamageIsToldFromHarmlessDifferences(t *testing.T) {
 	const listed = "listed"
 	for name, c := range map[string]struct {
@@ -113,6 +151,13 @@ func TestDamageIsToldFromHarmlessDifferences(t *testing.T) {
 		want   string // the damage, or listed, or empty for no difference
 	}{
 		"an amount twice":                {script: deposit(2, 200), want: "[accounts.amount]"},
+		"a price twice":                  {script: purchase(2, 0), want: "[accounts.amount]"},
+		"a price once":                   {script: purchase(1, 0)},
+		"a price that is refunded":       {script: purchase(2, 3*time.Second)},
+		"a random amount":                {script: randomBonus()},
+		"a payment event twice":          {script: depositWith("payment_events", 2, false), want: "[payment_events]"},
+		"a stock in sessions":            {script: countIn("sessions", -1), want: "[sessions.amount]"},
+		"a rate limit counts twice":      {script: countIn("rate_limits", 1), want: listed},
 		"a job is lost":                  {script: order(time.Hour), want: "[payments]"},
 		"a log twice":                    {script: depositWith("log", 2, true), want: listed},
 		"a log is missing":               {script: depositWith("log", 0, false), want: listed},

@@ -81,6 +81,9 @@ func (r *Round) compare(ctx context.Context) (history.Effect, error) {
 	default:
 		e, err = r.awaitRepair(ctx, all, e)
 	}
+	if err == nil && e.Kind() == "" && e.IsAcknowledged && len(attempts) == 1 {
+		e, err = r.compareAmounts(ctx, c, e)
+	}
 	if err != nil || e.Kind() == "" {
 		return e, err
 	}

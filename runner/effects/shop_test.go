@@ -45,7 +45,7 @@ type request struct {
 
 func newShop(code script) *shop {
 	tables := map[string]map[string]int{"accounts": {"only": 1}, "users": {}, "addresses": {}, "orders": {}, "payments": {}, "log": {}}
-	for _, name := range []string{"sessions", "breadcrumbs", "ledger"} {
+	for _, name := range []string{"sessions", "breadcrumbs", "ledger", "payment_events", "rate_limits"} {
 		tables[name] = map[string]int{}
 	}
 	tables["seats"] = map[string]int{}

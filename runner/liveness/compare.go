@@ -82,7 +82,7 @@ func (u Usual) addControl(r history.Refusal) {
 	}
 	usual := u[r.Operation]
 	if r.Status != 0 {
-		usual.addRefusal(r.Status)
+		usual.addRefusal(r.Status, r.Words)
 	} else {
 		usual.Rate = r.Control
 	}

@@ -2,8 +2,9 @@ package liveness
 
 import (
 	"math"
-	"slices"
 
+	"chaosctl/cluster"
+	"chaosctl/internal/input/message"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/stats"
 	"chaosctl/runner/load"
@@ -28,7 +29,7 @@ type Usual map[string]usualResults
 type usualResults struct {
 	history.Rate
 
-	refusals []int // their statuses
+	refusals map[int]string // the words of each status, or "" if they vary
 }
 
 // learn adds the planned operations of a cluster that has had no fault. It leaves out probes, with which a survey overloads a service.
@@ -42,16 +43,26 @@ func (u Usual) learn(operations []history.Operation, step load.Step) {
 			usual.Add(op.IsServerError())
 		}
 		if op.Outcome != history.OK && !op.IsServerError() {
-			usual.addRefusal(op.Code)
+			usual.addRefusal(op.Code, message.Normalize(describe(cluster.WriteResult{Outcome: cluster.Refused, Code: op.Code, Body: op.Error})))
 		}
 	}
 	u[step.Operation] = usual
 }
 
-func (u *usualResults) addRefusal(status int) {
-	if !slices.Contains(u.refusals, status) {
-		u.refusals = append(u.refusals, status)
+func (u *usualResults) addRefusal(status int, words string) {
+	if u.refusals == nil {
+		u.refusals = map[int]string{}
 	}
+	if earlier, isKnown := u.refusals[status]; isKnown && earlier != words {
+		words = ""
+	}
+	u.refusals[status] = words
+}
+
+// hasRefusal tells "409: sold out" from "409: lock is held".
+func (u *usualResults) hasRefusal(r result) bool {
+	words, isKnown := u.refusals[r.code]
+	return isKnown && (words == "" || words == message.Normalize(r.problem))
 }
 
 // isAttemptOf reports whether an operation of the history says something about a step. Only applications name their operations there.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"chaosctl/internal/input/message"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
@@ -206,7 +207,7 @@ func (s *sample) add(r result, isCounted bool) (pause time.Duration) {
 
 func (s *sample) isUnusualRefusal(r result) bool {
 	isError := r.outcome == refused && r.code >= http.StatusInternalServerError && !isReplica(s.check.config, r.node)
-	isDecision := r.outcome == declined && !slices.Contains(s.usual.refusals, r.code)
+	isDecision := r.outcome == declined && !s.usual.hasRefusal(r)
 	return !r.isListed && (isError || isDecision)
 }
 
@@ -232,8 +233,13 @@ func (s *sample) result() history.LivenessWait {
 	w := s.wait
 	w.Sample.After = s.rate
 	w.Problem = s.errors.Commonest()
-	if 2*len(s.declined) > s.rate.Failed {
-		for _, r := range s.declined {
+	declined := s.declined
+	commonest := each.Filter(declined, func(r result) bool { return message.Normalize(r.problem) == message.Normalize(w.Problem) })
+	if 2*len(commonest) > s.rate.Failed { // a few refusals with other words must not excuse those
+		declined = commonest
+	}
+	if 2*len(declined) > s.rate.Failed {
+		for _, r := range declined {
 			addRefusal(&w, r)
 		}
 	}

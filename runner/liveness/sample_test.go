@@ -2,6 +2,7 @@ package liveness
 
 import (
 	"math/rand/v2"
+	"strings"
 	"testing"
 	"testing/synctest"
 
@@ -52,4 +53,22 @@ func TestComparisonWithoutAControl(t *testing.T) {
 			t.Errorf("%v before: got %+v, want the cause %s", before, r, want)
 		}
 	}
+}
+
+func TestUsualRefusalExcusesNoOtherOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newService(func(c call) int {
+			switch {
+			case orders(c) && c.number%10 == 9:
+				return 409
+			case orders(c) && c.since > 0 && c.number%2 == 0:
+				return locked
+			}
+			return 200
+		})
+		waits := s.checkAfterFault(t.Context()).Waits
+		if len(waits) == 0 || !strings.Contains(waits[0].Words, "lock is held") {
+			t.Errorf("got the waits %+v", waits)
+		}
+	})
 }

@@ -19,6 +19,7 @@ const (
 	// Statuses of a service that no real one has.
 	hangs  = -1
 	listed = 499 // its description names this refusal
+	locked = 498 // status 409, with other words than usual
 
 	spareUser = -1
 )
@@ -70,6 +71,9 @@ func (s *service) send(ctx context.Context, operation string, node int) load.Res
 		case <-time.After(testLimit):
 		}
 		result = cluster.WriteResult{Err: context.DeadlineExceeded}
+	case status == locked:
+		result.Code = 409
+		result.Body = "the lock is held"
 	case status == 200:
 		result.Outcome = cluster.Acknowledged
 	case status >= 500:

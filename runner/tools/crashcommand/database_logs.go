@@ -31,7 +31,7 @@ func findLogs(work []sqlstate.Difference, r *databaseRun) logs {
 func suggestsLog(d sqlstate.Difference) bool {
 	isOther := func(column sqlstate.Object) bool { return !sqlstate.CountsAttempts(column.Name) }
 	countsAttempts := len(d.Columns) > 0 && !slices.ContainsFunc(d.Columns, isOther)
-	return d.IsOfData && (countsAttempts || logTable.MatchString(sqlstate.SnakeCase(d.Table)))
+	return d.IsOfData && (countsAttempts || logTable.MatchString(sqlstate.SnakeCase(d.Table)) && !d.SuggestsLedger())
 }
 
 // split separates the differences that fail a point from those that are only listed.

@@ -19,6 +19,7 @@ func TestOnlyLogsAreNoDamage(t *testing.T) {
 		{rows("ops.JobRun", true), false},
 		{rows("log_entries", false), false},
 		{rows("run_fees", false), true},
+		{rows("payment_history", true), true},
 		{rows("catalog", false), true},
 		{rows("schema_history", false), false},
 		{rows("schema_history", true), true},
