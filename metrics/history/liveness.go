@@ -42,7 +42,7 @@ type LivenessWait struct {
 	// Declined is set if an application refused it, which may be correct. The wait counts only if a Refusal blames the faults.
 	Declined bool `json:"declined,omitempty"`
 	Status   int  `json:"status,omitempty"` // of the last refusal of such a wait
-	// Words has the text of those refusals without numbers and ids, if they all had the same one.
+	// Words has the text of those refusals without numbers and ids, if most of them had the same one.
 	Words string `json:"words,omitempty"`
 	// Total is set if the node served no other operation of the check either.
 	Total bool `json:"total,omitempty"`

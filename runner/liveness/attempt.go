@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/input/message"
 	"chaosctl/internal/network/throttle"
 	"chaosctl/runner/load"
 )
@@ -87,6 +88,12 @@ func describe(r cluster.WriteResult) string {
 		return fmt.Sprintf("status %d", r.Code)
 	}
 	return fmt.Sprintf("status %d: %s", r.Code, r.Body)
+}
+
+// wordsOf returns the part of a problem that tells refusals apart, such as "sold out" for {"error": "sold out", "item": 7}.
+func wordsOf(problem string) string {
+	text, _ := message.OfResponse(problem)
+	return message.Normalize(cmp.Or(text, problem))
 }
 
 // FromError returns the result of a request that has only an error to show.

@@ -11,7 +11,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"chaosctl/internal/input/message"
 	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/stats"
@@ -98,7 +97,7 @@ func (c *control) replay(ctx context.Context, refusals []history.Refusal) {
 				c.seen[response{operation: r.Operation}] = true
 			case declined:
 				c.seen[response{r.Operation, got.code, ""}] = true
-				c.seen[response{r.Operation, got.code, message.Normalize(got.problem)}] = true
+				c.seen[response{r.Operation, got.code, wordsOf(got.problem)}] = true
 			default:
 			}
 		}

@@ -4,7 +4,6 @@ import (
 	"math"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/input/message"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/stats"
 	"chaosctl/runner/load"
@@ -43,7 +42,7 @@ func (u Usual) learn(operations []history.Operation, step load.Step) {
 			usual.Add(op.IsServerError())
 		}
 		if op.Outcome != history.OK && !op.IsServerError() {
-			usual.addRefusal(op.Code, message.Normalize(describe(cluster.WriteResult{Outcome: cluster.Refused, Code: op.Code, Body: op.Error})))
+			usual.addRefusal(op.Code, wordsOf(describe(cluster.WriteResult{Outcome: cluster.Refused, Code: op.Code, Body: op.Error})))
 		}
 	}
 	u[step.Operation] = usual
@@ -62,7 +61,7 @@ func (u *usualResults) addRefusal(status int, words string) {
 // hasRefusal tells "409: sold out" from "409: lock is held".
 func (u *usualResults) hasRefusal(r result) bool {
 	words, isKnown := u.refusals[r.code]
-	return isKnown && (words == "" || words == message.Normalize(r.problem))
+	return isKnown && (words == "" || words == wordsOf(r.problem))
 }
 
 // isAttemptOf reports whether an operation of the history says something about a step. Only applications name their operations there.

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"chaosctl/internal/input/message"
-	"chaosctl/internal/stdlib/each"
 	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
@@ -233,14 +232,10 @@ func (s *sample) result() history.LivenessWait {
 	w := s.wait
 	w.Sample.After = s.rate
 	w.Problem = s.errors.Commonest()
-	declined := s.declined
-	commonest := each.Filter(declined, func(r result) bool { return message.Normalize(r.problem) == message.Normalize(w.Problem) })
-	if 2*len(commonest) > s.rate.Failed { // a few refusals with other words must not excuse those
-		declined = commonest
-	}
-	if 2*len(declined) > s.rate.Failed {
-		for _, r := range declined {
-			addRefusal(&w, r)
+	if 2*len(s.declined) > s.rate.Failed {
+		var tally refusalTally
+		for _, r := range s.declined {
+			tally.add(&w, r)
 		}
 	}
 	return w

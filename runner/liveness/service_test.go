@@ -73,7 +73,7 @@ func (s *service) send(ctx context.Context, operation string, node int) load.Res
 		result = cluster.WriteResult{Err: context.DeadlineExceeded}
 	case status == locked:
 		result.Code = 409
-		result.Body = "the lock is held"
+		result.Body = `{"error": "the lock is held"}`
 	case status == 200:
 		result.Outcome = cluster.Acknowledged
 	case status >= 500:

@@ -31,6 +31,7 @@ type stepRetrier struct {
 	isThrottled bool // the last failure had status 429
 	isRefused   bool // the last failure was a refusal
 	refusals    int
+	declined    refusalTally
 	retryAfter  time.Duration // the longest so far
 	releaseLoad func()        // nil unless the other clients wait
 }
@@ -208,7 +209,7 @@ func (t *stepRetrier) addFailure(r result) {
 		}
 	}
 	if r.outcome == declined {
-		addRefusal(&t.wait, r)
+		t.declined.add(&t.wait, r)
 	}
 	t.isThrottled = r.outcome == throttled
 	t.hasProblem = t.hasProblem || !isByDesign
@@ -224,14 +225,26 @@ func (t *stepRetrier) addFailure(r result) {
 	}
 }
 
-func addRefusal(w *history.LivenessWait, r result) {
-	isFirst := w.Status == 0
+// refusalTally counts the refusals of one wait by their words.
+type refusalTally struct {
+	counts map[string]int
+	total  int
+}
+
+// add marks a wait as declined. It gets the words of most refusals, so that a few usual ones do not excuse the others.
+func (t *refusalTally) add(w *history.LivenessWait, r result) {
+	if t.counts == nil {
+		t.counts = map[string]int{}
+	}
+	t.counts[wordsOf(r.problem)]++
+	t.total++
 	w.Declined = true
 	w.Status = r.code
-	if words := message.Normalize(r.problem); isFirst {
-		w.Words = words
-	} else if words != w.Words {
-		w.Words = ""
+	w.Words = ""
+	for words, count := range t.counts {
+		if 2*count > t.total {
+			w.Words = words
+		}
 	}
 }
 
