@@ -30,7 +30,7 @@ func TestShortSearchLeavesTimeForTheControl(t *testing.T) {
 		p.MaxRecovery = DefaultMaxRecovery
 		limit := &timeLimit{deadline: time.Now().Add(p.For)}
 		loss := newLossSource(p, limit, nil)
-		defer loss.batch.cancel()
+		t.Cleanup(loss.batch.cancel)
 		s := order{earlyLoss{loss: loss}, newSource(p, nil, limit), loss}
 		first := s.next()
 		survey := &profile.Survey{StartMS: test.start.Milliseconds()}

@@ -73,8 +73,8 @@ func (n *Network) Clear(node int) error {
 	return n.Do(context.Background(), node, func() error {
 		sockets, _ := tcpSockets()
 		for _, s := range sockets {
-			if s.INode == 0 && destroySocket(s) != nil {
-				break // a server that minds says so at its start
+			if s.INode == 0 {
+				_ = destroySocket(s) // a server that minds says so at its start
 			}
 		}
 		return nil

@@ -150,8 +150,9 @@ func (s Setup) Disks(ctx context.Context, wanted func(node int) bool) ([]*Disk, 
 // Drives puts the directory of each wanted node on a simulated drive, and returns the disks by node. It returns nil unless
 // CheckSimulatedDisks passes, and for a reproducer that has failed only on the disk model.
 func (s Setup) Drives(ctx context.Context, wanted func(node int) bool) ([]*Disk, error) {
+	usesDrives := s.hooks().Disk != history.ModelDisk && CheckSimulatedDisks() == nil
 	switch {
-	case s.hooks().Disk == history.ModelDisk || CheckSimulatedDisks() != nil:
+	case !usesDrives:
 		return nil, nil
 	case s.Running:
 		return s.existingDisks(wanted)

@@ -22,7 +22,7 @@ func (in *Inputs) fittedSettings() Settings {
 	if in.Fit == nil {
 		return in.Settings
 	}
-	o := in.Schedule.Options.Fitted(*in.Fit)
+	o := in.Schedule.Fitted(*in.Fit)
 	o.Allowance = in.Fit.Allowance // the settings have that of the schedule
 	return in.Settings.With(o)
 }

@@ -126,6 +126,8 @@ func (s *sample) addLoad(operations []history.Operation) {
 func (s *sample) run(ctx context.Context, turn, alone chan struct{}) {
 	config := s.check.config
 	counted := s.wait.From + config.Limit + config.Limit/10
+	release := func() {}
+	defer func() { release() }()
 	for s.doubt.owed > 0 && ctx.Err() == nil && config.Elapsed() < s.quietUntil() {
 		if s.rate.Failed >= minFailures && s.wait.Until-s.wait.From >= config.longPatience() {
 			break
@@ -133,7 +135,7 @@ func (s *sample) run(ctx context.Context, turn, alone chan struct{}) {
 		isCounted := config.Elapsed() >= counted
 		if isCounted && turn != alone {
 			turn = alone
-			defer config.Clients.HoldAll()()
+			release = config.Clients.HoldAll()
 		}
 		turn <- struct{}{}
 		r := s.send(ctx)
