@@ -72,3 +72,16 @@ invariants: {kept: {request: GET /orders, result: ". as $orders | all($acked[]; 
 	wantPhrases(t, "the notes", strings.Join(s.Notes, "\n"), "fitted to the measured speed: --max-recovery")
 	wantPhrases(t, "the reproducer", string(fileContent(t, filepath.Join(p.campaign(t), "reproducers", filepath.Base(s.Failures[0].Reproducer)))), "allowance=")
 }
+
+// TestSurveyWaitsForALateReplica starts slowly, so that its first attempt ends right after the survey.
+func TestSurveyWaitsForALateReplica(t *testing.T) {
+	t.Parallel()
+	const lag = "import time; time.sleep(node == nodes[2] and 0.7)\n        try:"
+	p := project{newWorkspace(t, currentUser()), t}
+	p.save("primary.py", "import time; time.sleep(3)\n"+strings.Replace(string(fileContent(t, "testdata/primary.py")), "try:", lag, 1))
+	p.save("primary.yaml", string(fileContent(t, "testdata/primary.yaml")))
+	cmd := p.command(t, currentUser(), "version") // for run, it would add a recovery limit
+	cmd.Args = append(cmd.Args[:1], "run", "--system", "primary.yaml", "--fault", "none", "--cycles", "1", "--writes", "20")
+	p.runCommand(t, cmd).wantStatus(t, 0)
+	wantPhrases(t, "the notes", strings.Join(p.summary(t).Notes, "\n"), "fitted to the measured speed")
+}
