@@ -6,7 +6,6 @@ import (
 	"errors"
 	"net"
 	"net/netip"
-	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -54,13 +53,14 @@ func (p Port) SetOpen(isOpen bool) error {
 	controlErr := raw.Control(func(fd uintptr) {
 		if isOpen {
 			err = unix.Listen(int(fd), unix.SOMAXCONN)
-		} else {
+			return
+		}
+		var listens int
+		listens, err = unix.GetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_ACCEPTCONN)
+		if listens != 0 { // later connections would inherit a second shutdown, and read an EOF before their request
 			err = unix.Shutdown(int(fd), unix.SHUT_RD)
 		}
 	})
-	if errors.Is(err, syscall.ENOTCONN) { // it refuses them already
-		err = nil
-	}
 	return errors.Join(controlErr, err)
 }
 

@@ -5,9 +5,11 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"os"
 	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	"go.uber.org/goleak"
 
@@ -92,5 +94,21 @@ func TestDatagramsReturnToTheirSenders(t *testing.T) {
 			t.Errorf("the sender of %q gets %q", text, got)
 		}
 		client.Close()
+	}
+}
+
+func TestPortThatWasClosedTwiceWaitsForRequests(t *testing.T) {
+	port := must(relay.Listen(t.Context(), netip.MustParseAddrPort("127.0.0.1:0")))
+	defer port.Close()
+	if err := errors.Join(port.SetOpen(false), port.SetOpen(false), port.SetOpen(true)); err != nil {
+		t.Fatal(err)
+	}
+	client := must(dial(port))
+	defer client.Close()
+	server := must(port.AcceptTCP())
+	defer server.Close()
+	server.SetReadDeadline(time.Now().Add(50 * time.Millisecond))
+	if _, err := server.Read(make([]byte, 1)); !errors.Is(err, os.ErrDeadlineExceeded) {
+		t.Errorf("a read before the request gives %v", err)
 	}
 }
