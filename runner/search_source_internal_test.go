@@ -78,3 +78,14 @@ func TestSequelTakesTheNumbersAfterTheSurvey(t *testing.T) {
 		t.Errorf("the cycles after the survey are %v", numbers)
 	}
 }
+
+// A replay gives each cycle a shard of its own, and must not pay for the largest sample in each.
+func TestOnlyOneCycleIsFirst(t *testing.T) {
+	p := searchPlan(t, MaxCycles)
+	for number := p.First; number < p.First+3; number++ {
+		shard := p.shard(0, number).withGenerated("", []string{"kill"})
+		if got := shard.tryOf(number).IsFirst; got != (number == p.First) {
+			t.Errorf("cycle %d is the first: %v", number, got)
+		}
+	}
+}

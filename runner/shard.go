@@ -99,6 +99,7 @@ func (s Shard) tryOf(number int) cycle.Try {
 	planned := s.scheduleOf(number)
 	planned.Workload = cmp.Or(s.LossWorkload, planned.Workload)
 	t := s.plan.tryOf(planned)
+	t.IsFirst = number == s.Campaign.First
 	if s.Purpose == "" && s.plan.Place.IsDisposable() { // the schedule of a failure has its fit
 		t.Fitting = s.Campaign.Fitting
 	}

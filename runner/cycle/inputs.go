@@ -87,6 +87,8 @@ type Try struct {
 	// Later has the other schedules that may follow on the same cluster.
 	Later []schedule.Schedule
 
+	// IsFirst marks the first cycle of a schedule. Its liveness check takes the largest sample, which costs seconds on a slow service.
+	IsFirst bool
 	// Observes says which profile of the service the cycle records.
 	Observes profile.Subject
 	// Fitting has the settings that a survey may change. Unless the cycle is the survey of a search, it finds Series.Fit if that is nil.

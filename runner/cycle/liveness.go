@@ -86,7 +86,7 @@ func (l *livenessChecker) config(namespace string) liveness.Config {
 		IsSparse:     l.plan.hasBursts(),
 		IsPaced:      s.Rate > 0,
 		IsSurvey:     l.plan.Observes == profile.Operations && s.Rate == 0,
-		IsThorough:   !l.past.hasFinished && !l.plan.hasBursts() && s.Rate == 0,
+		IsThorough:   l.plan.IsFirst && !l.plan.hasBursts() && s.Rate == 0,
 		Elapsed:      l.rec.elapsed,
 		Owing:        l.duty.owing,
 		Survivors:    l.duty.survivors,
