@@ -136,7 +136,7 @@ func (a auditor) evaluationOf(ctx context.Context, i invariantRequest, got reque
 	shown := cmp.Or(strings.TrimSpace(got.Text), strings.TrimSpace(got.Stderr), got.Result.Body)
 	shown = a.redactor.LearnedText(shown[:min(len(shown), 2*maxShownResponse)]) // a secret that is cut would not be found later
 	e := history.Evaluation{Holds: got.IsOK(), Detail: clip.Head(shown, maxShownResponse)}
-	if e.Holds && i.Condition() == "" && hasAnswer(got) {
+	if e.Holds && i.Condition() == "" && mayReportDamage(got) {
 		return history.Evaluation{Problem: fmt.Sprintf(unjudgedOutput, clip.Line(shown, maxShownAnswer), i.Path())}
 	}
 	isBroken := request.IsFailure(got.Rejection) || mustSucceed && request.IsFailure(got.Err())
@@ -156,9 +156,9 @@ const (
 	maxShownAnswer = 60
 )
 
-// hasAnswer reports whether a successful response may say that an invariant is broken. A query that finds damage still exits with 0,
-// so that goes for any output of a command. An HTTP service has its status for that.
-func hasAnswer(got request.Response) bool {
+// mayReportDamage reports whether a successful response may say that an invariant is broken. A query that finds damage still
+// exits with 0, so any output of a command may say that. An HTTP service reports damage with its status, or with the body false.
+func mayReportDamage(got request.Response) bool {
 	text := strings.TrimSpace(got.Text)
 	if got.Header != nil {
 		return text == "false"
@@ -169,7 +169,7 @@ func hasAnswer(got request.Response) bool {
 // Excuse implements cycle.Auditor.
 func (a auditor) Excuse(until time.Time) { a.ledger.excuse(until) }
 
-// EvaluateUnexcused is EvaluateWithOffenders, as if no loss were permitted of the operations since a time. No other evaluation may run.
+// EvaluateUnexcused is like EvaluateWithOffenders, but excuses no lost operation after a time. No other evaluation may run meanwhile.
 func (a auditor) EvaluateUnexcused(ctx context.Context, n cluster.NodeConfig, name string, since time.Time) history.Evaluation {
 	defer a.ledger.excuse(a.ledger.replaceExcuse(since))
 	return a.EvaluateWithOffenders(ctx, n, name)

@@ -255,7 +255,7 @@ func (l *ledger) excuse(until time.Time) {
 	}
 }
 
-// replaceExcuse is excuse, but also for an earlier time than the last one, which it returns.
+// replaceExcuse sets the time until which losses are excused, and returns the previous one. Unlike excuse, it can move that time back.
 func (l *ledger) replaceExcuse(until time.Time) (former time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

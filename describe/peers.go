@@ -12,7 +12,7 @@ const peerVariables = "Peers|PeerHosts|PeerNames|Nodes|Hosts|Names|Node"
 // nodeName matches the host name of one of three nodes, as in --join node0:7000.
 var nodeName = regexp.MustCompile(`\bnode[0-2]\b`)
 
-// fallbackNodes returns 0 to leave the size of the cluster to the roles or the campaign. Servers that know nothing of each other would
+// fallbackNodes returns 0 to leave the size of the cluster to the roles or the campaign. Independent servers would
 // fail any comparison, so a description without a sign of peers has one node.
 func fallbackNodes(d *Definition, t *topology) int {
 	if len(d.roles) > 0 || usesPeers(d, t) {

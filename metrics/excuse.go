@@ -76,7 +76,7 @@ type excuseCounter struct {
 	losses map[string]int // by their cause
 }
 
-// ExcusedLosses names the number of a finding that counts the changes which a service has lost, as it may without the guarantee durable.
+// ExcusedLosses is the key in Finding.Numbers for the changes that a service without the guarantee durable has lost.
 const ExcusedLosses = "excused_losses"
 
 // The causes of excused losses.

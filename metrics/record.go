@@ -121,7 +121,7 @@ type Record struct {
 }
 
 // IsSpoiled reports whether an interrupt, the host or the harness has kept a cycle from judging the service. A resumed campaign runs such
-// a cycle again. A failure is evidence, and so is never spoiled.
+// a cycle again. A failed cycle is never spoiled.
 func (r Record) IsSpoiled() bool {
 	hasError := r.Verdict == Error || r.HarnessError != nil
 	return r.Verdict != Fail && (r.Interrupted || hasError || IsOnlyStarved(r.Findings))

@@ -128,7 +128,7 @@ func ServeShards(newPlan func(Campaign) (*Plan, error), runCrashPoints CrashPoin
 	})
 }
 
-// replaceLab moves to other addresses of the host, whose sockets in TIME_WAIT only root could destroy. If it cannot, the old lab stays.
+// replaceLab opens a lab at other addresses, because only root can destroy sockets in TIME_WAIT. If that fails, it keeps the old lab.
 func (s Shard) replaceLab(ctx context.Context, old lab.Lab, nodes int) lab.Lab {
 	fresh, err := s.plan.Place.Open(ctx, nodes)
 	if err != nil {

@@ -68,10 +68,10 @@ func controlTime(survey profile.Survey) time.Duration {
 	return needed + needed/4 // the host may get busier
 }
 
-// foresee makes room for a control that the margin at the end of a search would not hold. With a start of 10 s, it needs 44 s, which
+// reserveTime handles a control that takes longer than the margin at the end of a search. With a start of 10 s, it needs 44 s, which
 // is 19 s more. On several clusters, it then begins right after the survey, before a cycle has shown that it is needed. On one, the search
 // begins no round in its last 19 s, unless the control has run.
-func (s *lossSource) foresee(survey *profile.Survey) {
+func (s *lossSource) reserveTime(survey *profile.Survey) {
 	p := s.plan
 	s.duration = controlTime(*survey)
 	s.fit = survey.Fit(p.Search.Fitting(p.Concurrency), p.MaxRecovery)
@@ -130,7 +130,7 @@ func (s *lossSource) add(r *metrics.Record) {
 		s.fit.Writes = 0 // the control has its own number
 	}
 	if s.plan.isSearch() && r.Profile != nil && r.Profile.Survey != nil && !s.hasFailure {
-		s.foresee(r.Profile.Survey)
+		s.reserveTime(r.Profile.Survey)
 	}
 	if isNewFailure(*r) {
 		s.hasFailure = true

@@ -30,7 +30,7 @@ type Shard struct {
 	SeedLoss bool     `json:"seed_loss,omitempty"` // run no cycle; only check that a seeded loss is found
 	// LossWorkload replaces the workload of the schedule in that check.
 	LossWorkload string `json:"loss_workload,omitempty"`
-	// Fit spares the shard a survey of its own.
+	// Fit is set if an earlier shard has run the survey.
 	Fit *profile.Fit `json:"fit,omitempty"`
 	// Until is the time after which no cycle but the first begins; zero for no limit.
 	Until time.Time `json:"until,omitzero"`

@@ -74,7 +74,7 @@ func (n *Network) Clear(node int) error {
 		sockets, _ := tcpSockets()
 		for _, s := range sockets {
 			if s.INode == 0 {
-				_ = destroySocket(s) // a server that minds says so at its start
+				_ = destroySocket(s) // a server that cannot bind its port reports that itself
 			}
 		}
 		return nil

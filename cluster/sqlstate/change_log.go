@@ -37,7 +37,7 @@ const (
 // image or from the user's command does not get. A search for new values of xmin reads every row, and misses deletions.
 //
 // Triggers are visible in the catalog, and creating them needs a privilege and a lock. So only large tables get them, and only until
-// Sampler.Close. They ignore a missing column or log, so that one which could not be removed breaks no write.
+// Sampler.Close. They ignore a missing column or log, so a leftover trigger breaks no write.
 type changeLog struct {
 	database *sampledDatabase
 	object   Object
@@ -50,17 +50,15 @@ type changeLog struct {
 
 // capture has the statements of an engine for change logs.
 type capture interface {
-	// begin returns the start of a transaction that has one snapshot, and may write.
-	begin() string
 	// schemaVersion returns a text that changes with each table, and with each of the stamps.
 	schemaVersion(ctx context.Context, s session) (string, error)
 	// create adds the table and the triggers of a log, or takes over those that exist. It returns the quoted name of that table.
 	create(ctx context.Context, s session, l *changeLog) (quoted string, err error)
 	drop(ctx context.Context, s session, l *changeLog) error
-	// stamps returns the identities of the table's storage and of the triggers. TRUNCATE fires no trigger, but replaces the storage.
+	// stamps returns the IDs of the table's storage and of the triggers. TRUNCATE fires no trigger, but replaces the storage.
 	stamps(ctx context.Context, s session, l *changeLog) ([]string, error)
-	// forget deletes the entries that the transaction has read. It must not wait for those of other transactions, or block them.
-	forget(ctx context.Context, s session, l *changeLog, ids []string) error
+	// deleteEntries deletes the entries that the transaction has read. It must not wait for those of other transactions, or block them.
+	deleteEntries(ctx context.Context, s session, l *changeLog, ids []string) error
 }
 
 func captureOf(e Engine) capture {
@@ -102,7 +100,7 @@ func (l *changeLog) end(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	d := l.database
-	return withSession(ctx, d.server, d.name, func(s session) error { return d.capture.drop(ctx, s, l) })
+	return withSession(ctx, d.server, d.database, func(s session) error { return d.capture.drop(ctx, s, l) })
 }
 
 // isIntact reports whether all earlier stamps remain. A new one is harmless, such as that of a new partition.
@@ -133,5 +131,5 @@ func (l *changeLog) drain(ctx context.Context, s session) (*logBatch, error) {
 	case len(ids) == 0:
 		return batch, nil
 	}
-	return batch, l.database.capture.forget(ctx, s, l, ids)
+	return batch, l.database.capture.deleteEntries(ctx, s, l, ids)
 }

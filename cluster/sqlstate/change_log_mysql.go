@@ -26,10 +26,6 @@ type mysqlTable struct{ database, name string }
 
 func (t mysqlTable) quoted(d dialect) string { return d.quote(t.database) + "." + d.quote(t.name) }
 
-func (*mysqlCapture) begin() string {
-	return "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; START TRANSACTION WITH CONSISTENT SNAPSHOT, READ WRITE"
-}
-
 // schemaVersion counts statements, because a query of information_schema takes milliseconds.
 func (*mysqlCapture) schemaVersion(ctx context.Context, s session) (string, error) {
 	return mysqlCounters(ctx, s, "Com_create_table", "Com_drop_table", "Com_drop_db", "Com_rename_table", "Com_alter_table", "Com_truncate", "Com_drop_trigger")
@@ -153,8 +149,8 @@ func (*mysqlCapture) stamps(ctx context.Context, s session, l *changeLog) ([]str
 	return append(triggers, counters), err
 }
 
-// forget has a statement for each entry. The server may turn a list of IDs into a scan, which would wait for uncommitted entries.
-func (*mysqlCapture) forget(ctx context.Context, s session, l *changeLog, ids []string) error {
+// deleteEntries has a statement for each entry. The server may turn a list of IDs into a scan, which would wait for uncommitted entries.
+func (*mysqlCapture) deleteEntries(ctx context.Context, s session, l *changeLog, ids []string) error {
 	const batchSize = 200 // a query has a limited length
 	statement := "DELETE FROM " + l.quoted + " WHERE " + logID + " = "
 	for batch := range slices.Chunk(ids, batchSize) {

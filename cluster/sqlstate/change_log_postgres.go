@@ -9,8 +9,6 @@ import (
 // postgresCapture gives each change log a schema of its own, which the roles of the application cannot use.
 type postgresCapture struct{}
 
-func (postgresCapture) begin() string { return "BEGIN ISOLATION LEVEL REPEATABLE READ READ WRITE" }
-
 // schemaVersion relies on xmin, which changes with each update of a row of the catalog.
 func (postgresCapture) schemaVersion(ctx context.Context, s session) (string, error) {
 	version, err := s.texts(ctx, `SELECT concat_ws(' ', count(*), sum(c.xmin::text::bigint + a.xmin::text::bigint),
@@ -48,7 +46,7 @@ const postgresCreateTrigger = `BEGIN
 	EXCEPTION WHEN duplicate_object THEN NULL; END`
 
 func (postgresCapture) create(ctx context.Context, s session, l *changeLog) (string, error) {
-	table := postgresTable(l)
+	table := l.shape.target()
 	columns := l.values("0 AS "+logID+", 0 AS "+logSign, "t")
 	record := fmt.Sprintf(postgresRecord, l.name, l.values("0, "+rowRemoved, "OLD"), l.values("0, "+rowAdded, "NEW"))
 	trigger := fmt.Sprintf(postgresCreateTrigger, l.name, table)
@@ -64,9 +62,7 @@ func (postgresCapture) stamps(ctx context.Context, s session, l *changeLog) ([]s
 		FROM pg_trigger t JOIN pg_class c ON c.oid = t.tgrelid WHERE t.tgname = '`+l.name+`'`)
 }
 
-// forget needs no IDs, because DELETE only sees the rows of its snapshot.
-func (postgresCapture) forget(ctx context.Context, s session, l *changeLog, _ []string) error {
+// deleteEntries needs no IDs, because DELETE only sees the rows of its snapshot.
+func (postgresCapture) deleteEntries(ctx context.Context, s session, l *changeLog, _ []string) error {
 	return s.exec(ctx, "DELETE FROM "+l.quoted)
 }
-
-func postgresTable(l *changeLog) string { return strings.TrimPrefix(l.shape.quoted, "ONLY ") }

@@ -43,7 +43,7 @@ func FindCounters(ctx context.Context, servers []Server, before, after *State) (
 			old := before.Tables[name]
 			for _, column := range raisedColumns(old, after.Tables[name]) {
 				var found []Counter
-				err := s.query(ctx, s.selectRows(table, maxCounterRows), func(values [][]byte) {
+				err := s.query(ctx, s.selectFrom(table.quoted, nil, table.Columns, maxCounterRows), func(values [][]byte) {
 					if c, ok := s.counterOf(name.column(column), table, values); ok && !c.isAsIn(old) {
 						found = append(found, c)
 					}
@@ -107,9 +107,8 @@ func (s session) counterOf(column Object, t *Table, values [][]byte) (c Counter,
 	at := slices.Index(literals, "")
 	names = append(slices.Delete(names, at, at+1), s.quote(column.Name))
 	literals = append(slices.Delete(literals, at, at+1), c.value)
-	table := strings.TrimPrefix(t.quoted, "ONLY ")
 	c.replace = fmt.Sprintf("DELETE FROM %s WHERE %s; INSERT INTO %[1]s (%[3]s) VALUES (%s",
-		table, strings.Join(conditions, " AND "), strings.Join(names, ", "), strings.Join(literals, ", "))
+		t.target(), strings.Join(conditions, " AND "), strings.Join(names, ", "), strings.Join(literals, ", "))
 	c.database = s.database
 	return c, c.value != "" && strings.Trim(c.value, "0123456789") == ""
 }

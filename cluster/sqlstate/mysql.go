@@ -91,7 +91,7 @@ func mysqlDialect() dialect {
 		quote:   func(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" },
 		text:    escapedString,
 
-		begin:     "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; START TRANSACTION WITH CONSISTENT SNAPSHOT, READ ONLY",
+		begin:     "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; START TRANSACTION WITH CONSISTENT SNAPSHOT",
 		columns:   mysqlColumns,
 		schema:    mysqlSchema(),
 		readShown: readShown,

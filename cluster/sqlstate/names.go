@@ -19,10 +19,13 @@ func SnakeCase(name string) string {
 // CountsAttempts reports whether a column has a name such as "retryCount". A fault may rightly change its number.
 func CountsAttempts(column string) bool { return attemptsColumn.MatchString(SnakeCase(column)) }
 
-// SuggestsLedger reports whether a table has a name such as "payment_history". That sounds like a log, but its rows are money.
+// SuggestsLedger reports whether a table has a name such as "payment_history". Such a table records money, so it is not a log.
 func (o Object) SuggestsLedger() bool { return ledgerTable.MatchString(SnakeCase(o.Table)) }
 
-// SourceName returns the table of an object without its schema and in lower case, as the decoders of SQL name the sources of a statement.
+// SourceName returns the table of an object in the form of protocol.Request.Sources: in lower case, and without its schema.
 func (o Object) SourceName() string {
 	return strings.ToLower(o.Table[strings.LastIndex(o.Table, ".")+1:])
 }
+
+// target returns the quoted name of a table without the keyword ONLY, which INSERT and CREATE TRIGGER do not accept.
+func (t *Table) target() string { return strings.TrimPrefix(t.quoted, "ONLY ") }

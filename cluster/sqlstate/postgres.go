@@ -79,7 +79,7 @@ func postgresDialect() dialect {
 		text:    func(value string) string { return "E" + escapedString(value) },
 
 		databases: `SELECT datname FROM pg_database WHERE datallowconn AND NOT datistemplate AND datconnlimit <> -2 AND datname <> 'postgres'`,
-		begin:     "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY",
+		begin:     "BEGIN ISOLATION LEVEL REPEATABLE READ",
 		columns:   postgresColumns,
 		schema:    []string{postgresSchema()},
 		writes:    postgresWrites,

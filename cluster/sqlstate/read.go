@@ -27,7 +27,7 @@ type dialect struct {
 	readShown func(ctx context.Context, s session, schema map[Object]Cell) error
 
 	databases string // the names with which to connect; empty if one connection sees all
-	begin     string // a transaction with one snapshot
+	begin     string // a transaction with one snapshot; its access mode follows
 	// columns gives the database, the table, its quoted name, the column, 0 or 1 for each flag of Column, and then its conversion.
 	columns string
 	// schema gives the database, the kind, the table, the name and the definition.
@@ -57,7 +57,7 @@ func Read(ctx context.Context, servers []Server) (*State, error) {
 
 func (state *State) read(ctx context.Context, servers []Server) error {
 	return eachDatabase(ctx, servers, func(s session) error {
-		if err := s.exec(ctx, s.begin); err != nil {
+		if err := s.exec(ctx, s.begin+", READ ONLY"); err != nil {
 			return err
 		}
 		tables, err := s.listTables(ctx)
@@ -219,12 +219,25 @@ func (s session) listTables(ctx context.Context) (map[Object]*Table, error) {
 }
 
 func (s session) readRows(ctx context.Context, t *Table) error {
-	return s.query(ctx, s.selectRows(t, maxValues/len(t.Columns)+1), t.addRow)
+	return s.query(ctx, s.selectFrom(t.quoted, nil, t.Columns, maxValues/len(t.Columns)+1), t.addRow)
 }
 
-func (d dialect) selectRows(t *Table, limit int) string {
-	names := each.Map(t.Columns, func(c Column) string { return d.quote(c.Name) + c.conversion })
-	return fmt.Sprintf("SELECT %s FROM %s LIMIT %d", strings.Join(names, ", "), t.quoted, limit)
+// selectFrom returns a query for some expressions, followed by some columns. If both are empty, it selects 1.
+func (d dialect) selectFrom(table string, expressions []string, columns []Column, limit int) string {
+	list := slices.Clone(expressions)
+	for _, c := range columns {
+		list = append(list, d.quote(c.Name)+c.conversion)
+	}
+	if len(list) == 0 {
+		list = []string{"1"}
+	}
+	return fmt.Sprintf("SELECT %s FROM %s LIMIT %d", strings.Join(list, ", "), table, limit)
+}
+
+// texts returns the first value of each row.
+func (s session) texts(ctx context.Context, text string) (all []string, err error) {
+	err = s.query(ctx, text, func(row [][]byte) { all = append(all, string(row[0])) })
+	return all, err
 }
 
 // readSchema adds up the definitions of objects with one name, such as the memberships of a role.

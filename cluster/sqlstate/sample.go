@@ -13,17 +13,17 @@ type Sample struct {
 }
 
 // SampledTable also has the numbers themselves, so that an amount can be followed in its row. They must not leave the process.
-// Only Since gives meaning to its rows, because a large table keeps those from before its change log began.
+// Use Since to get its changes: the rows of a large table are those from before its change log began.
 type SampledTable struct {
 	Table
 
 	Numbers [][]float64 // by column and row; empty for a column of another type
 
-	logged *logBatch // the last one at this moment
+	logged *logBatch // the newest batch at the time of the sample
 }
 
 // logBatch has the rows that one reading has found in a change log. An update removes one row and adds another.
-// Batches only point forward, so that they are freed with the samples before them.
+// A batch points only to the next one, so it is freed once no earlier sample is in use.
 type logBatch struct {
 	removed, added *SampledTable
 	next           *logBatch
@@ -89,10 +89,17 @@ func (t *Table) hasColumnsOf(other *Table) bool {
 	return slices.EqualFunc(t.Columns, other.Columns, func(a, b Column) bool { return a.Name == b.Name })
 }
 
-func (t *SampledTable) hashOf(row int) (hash Cell) {
+// KeyOf returns a hash of the primary key of a row.
+func (t *SampledTable) KeyOf(row int) Cell { return t.hashCells(row, true) }
+
+func (t *SampledTable) hashOf(row int) Cell { return t.hashCells(row, false) }
+
+func (t *SampledTable) hashCells(row int, onlyKey bool) (hash Cell) {
 	const oddFactor = 0x9e3779b97f4a7c15
 	for i := range t.Columns {
-		hash = hash*oddFactor + t.Columns[i].Cells[row]
+		if c := &t.Columns[i]; c.IsKey || !onlyKey {
+			hash = hash*oddFactor + c.Cells[row]
+		}
 	}
 	return hash
 }

@@ -50,8 +50,6 @@ type trackedTable struct {
 type sampledDatabase struct {
 	session
 
-	server  Server
-	name    string // with which it has connected
 	capture capture
 
 	version string    // of the schema when the tables were listed
@@ -111,7 +109,7 @@ func (d *sampledDatabase) read(ctx context.Context) error {
 	if len(d.tables) == 0 {
 		return nil
 	}
-	if err := d.exec(ctx, d.capture.begin()); err != nil {
+	if err := d.exec(ctx, d.begin+", READ WRITE"); err != nil {
 		return err
 	}
 	for _, t := range d.tables {
@@ -183,28 +181,3 @@ func (d *sampledDatabase) readWhole(ctx context.Context, t *trackedTable) error 
 }
 
 func rowsFor(values int, t *Table) int { return values / max(1, len(t.Columns)) }
-
-// selectFrom returns a query for some expressions, and then some columns. Without either, its rows can still be counted.
-func (d dialect) selectFrom(table string, expressions []string, columns []Column, limit int) string {
-	list := slices.Clone(expressions)
-	for _, c := range columns {
-		list = append(list, d.quote(c.Name)+c.conversion)
-	}
-	if len(list) == 0 {
-		list = []string{"1"}
-	}
-	return fmt.Sprintf("SELECT %s FROM %s LIMIT %d", strings.Join(list, ", "), table, limit)
-}
-
-// texts returns the first value of each row.
-func (s session) texts(ctx context.Context, text string) (all []string, err error) {
-	err = s.query(ctx, text, func(row [][]byte) { all = append(all, string(row[0])) })
-	return all, err
-}
-
-// within is exec with a timeout.
-func (s session) within(ctx context.Context, text string) error {
-	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
-	defer cancel()
-	return s.exec(ctx, text)
-}

@@ -25,12 +25,12 @@ type Sampler struct {
 	large     []Object           // as in Sample; it outlasts Close
 }
 
-// ErrInterrupted means that a change log has missed something, so that its table is read whole from now on.
-var ErrInterrupted = errors.New("its change log is incomplete")
+// ErrIncompleteLog means that a change log has missed a change. Its table is read whole from now on.
+var ErrIncompleteLog = errors.New("its change log is incomplete")
 
-// Catalog is what the samplers of all clusters of a campaign share about its tables.
+// Catalog holds facts about tables. The samplers of all clusters of a campaign share it.
 type Catalog struct {
-	// Names gives each table a name that no other table has. A table keeps its name, even if a namesake appears later.
+	// Names gives each table a name that no other table has. A table keeps its name, even if another database later gets one with that name.
 	Names []NamedTable
 	// Unlogged has the large tables for which a change log does not work.
 	Unlogged []Object
@@ -42,7 +42,7 @@ type NamedTable struct {
 	Name   string
 }
 
-// name names the new ones among some tables. The function returns the role of a node.
+// name adds the tables that the catalog lacks, and returns the names of all. roleOf returns the role of a node.
 func (c *Catalog) name(tables []Object, roleOf func(node int) string) map[Object]string {
 	names := map[Object]string{}
 	namesakes := map[string][]Object{}
@@ -124,7 +124,7 @@ func (s *Sampler) read(ctx context.Context) (*Sample, error) {
 	}
 }
 
-// adjust changes the way in which a table is read, if its last reading asks for that. It reports whether that reading may be used.
+// adjust starts or ends the change log of a table if its mode requires that. It reports whether the last reading is usable.
 func (s *Sampler) adjust(ctx context.Context, d *sampledDatabase, t *trackedTable) (isReady bool, err error) {
 	switch {
 	case t.mode == outgrown:
@@ -133,7 +133,7 @@ func (s *Sampler) adjust(ctx context.Context, d *sampledDatabase, t *trackedTabl
 		s.giveUpLog(ctx, t, t.log)
 		return false, nil
 	case t.mode == unlogged && t.log != nil: // this reading does not continue the earlier ones
-		return false, ErrInterrupted
+		return false, ErrIncompleteLog
 	case t.mode == tooLarge && !slices.Contains(s.large, t.name):
 		s.large = append(s.large, t.name)
 	}
@@ -148,7 +148,9 @@ func (s *Sampler) beginLog(ctx context.Context, d *sampledDatabase, t *trackedTa
 		t.mode = switching
 		return nil
 	}
-	if err := d.within(ctx, "SELECT 1"); err != nil { // the table is not the reason
+	limited, cancel := context.WithTimeout(ctx, stepTimeout)
+	defer cancel()
+	if err := d.exec(limited, "SELECT 1"); err != nil { // the connection has failed, so the log may work later
 		return err
 	}
 	s.giveUpLog(ctx, t, log)
@@ -206,12 +208,11 @@ func (s *Sampler) openServer(ctx context.Context, server Server) error {
 }
 
 func (s *Sampler) openDatabase(ctx context.Context, server Server, name string) (*sampledDatabase, error) {
-	dialect := dialectOf(server.Engine)
-	c, err := dialect.connect(ctx, server, name)
+	opened, err := openSession(ctx, server, name)
 	if err != nil {
-		return nil, fmt.Errorf("connect to the database as %s: %w", server.User, err)
+		return nil, err
 	}
-	d := &sampledDatabase{session: session{connection: c, dialect: dialect, node: server.Node}, server: server, name: name, capture: captureOf(server.Engine)}
+	d := &sampledDatabase{session: opened, capture: captureOf(server.Engine)}
 	s.databases = append(s.databases, d)
 	return d, nil
 }

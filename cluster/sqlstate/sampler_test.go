@@ -42,7 +42,7 @@ func checkSteps(t *testing.T, s *Sampler, app client, steps ...step) {
 		after, err := s.Read(t.Context())
 		got := interrupted
 		switch {
-		case errors.Is(err, ErrInterrupted):
+		case errors.Is(err, ErrIncompleteLog):
 			after = mustRead(t, s)
 		case err != nil:
 			t.Fatalf("%s: %v", step.statement, err)

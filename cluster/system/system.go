@@ -126,7 +126,7 @@ type Campaign struct {
 	Rate                       float64
 	Faults                     []string // in place of the general mix
 	Cycles, Parallel, Reuse    int
-	// FallbackNodes counts without Nodes, unless the campaign has hosts: each of those then gets one node.
+	// FallbackNodes is the number of nodes if Nodes is 0 and the campaign has no hosts.
 	FallbackNodes int
 }
 

@@ -95,8 +95,8 @@ func (s *Shared) FailingRules(node int) int {
 	return 0
 }
 
-// Disk holds the directory of a node, and its power can be cut. It is a file system on a simulated drive, a model of what
-// the node has synced, or both.
+// Disk holds the directory of a node, and its power can be cut. It is a file system on a simulated drive, a model of the
+// node's synced data, or both.
 type Disk struct {
 	disk nodedisk.Disk
 	cuts atomic.Int64
@@ -127,7 +127,7 @@ func (s Setup) Disks(ctx context.Context, wanted func(node int) bool) ([]*Disk, 
 		return s.existingDisks(wanted)
 	}
 	hooks := s.hooks()
-	if hooks.Control.Filter != diskcalls.WithoutRules { // that control must lose no data, so it gets a blind model alone
+	if hooks.Control.Filter != diskcalls.WithoutRules { // the control without rules must lose no data, so it gets no drive
 		drives, err := s.Drives(ctx, wanted)
 		if err != nil || drives != nil && hooks.Disk == history.DriveDisk {
 			return drives, err

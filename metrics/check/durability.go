@@ -77,7 +77,7 @@ func (c clusterRead) lost(m *model.Model, keys []string, format string, args ...
 	return f
 }
 
-// blameStop names the guarantee on which the checkers of losses have rested, if that is not durable.
+// blameStop replaces the guarantee durable in findings if the service has promised only survives-stop.
 func blameStop(h *history.History, findings []metrics.Finding) {
 	for i, f := range findings {
 		if g := h.Expectations.Guarantees; f.Guarantee == "durable" && f.Gating && g.SurvivesStop && !g.Durable {

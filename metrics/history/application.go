@@ -20,8 +20,8 @@ type Invariant struct {
 	Each string `json:"each,omitempty"` // the operation that it reads back, with one request for each acknowledged one
 	At   string `json:"at,omitempty"`   // the role that it asks; empty for those that serve
 
-	// Forgotten counts the acknowledged operations that it lacks at the end, as a service may that is not durable. It is 1 if the
-	// condition does not show which they are.
+	// Forgotten counts the acknowledged operations that a service without the guarantee durable has lost. It is 1 if the invariant
+	// cannot name them.
 	Forgotten int `json:"forgotten,omitempty"`
 }
 

@@ -83,36 +83,33 @@ func (l *Load) beginner(name string) func(load.Call) load.Request {
 	return w.Begin
 }
 
-// extraBeginner is beginner for an operation beyond the planned ones. For a name that Workload.Operations lacks, it begins a change.
-func (l *Load) extraBeginner(name string) func(load.Call) load.Request {
+// beginExtra gives a further client one operation beyond the planned ones. If Workload.Operations lacks the name, that is any change.
+// The caller must release the client.
+func (l *Load) beginExtra(name string) (client int, r request) {
+	begin := l.probeBeginner()
 	if slices.Contains(l.config.Workload.Operations, name) {
-		return l.beginner(name)
+		begin = l.beginner(name)
 	}
-	return l.probeBeginner()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	call := l.addCall(l.takeClient())
+	return call.Client, l.begin(call, begin(call))
 }
 
 // SendOne lets a further client run one operation beyond the planned ones.
 func (l *Load) SendOne(ctx context.Context, name string) history.Operation {
-	l.mu.Lock()
-	call := l.addCall(l.takeClient())
-	r := l.begin(call, l.extraBeginner(name)(call))
-	l.mu.Unlock()
-	defer l.releaseClient(call.Client)
-	return l.send(load.WithClient(ctx, call.Client), r)
+	client, r := l.beginExtra(name)
+	defer l.releaseClient(client)
+	return l.send(load.WithClient(ctx, client), r)
 }
 
 // SendTogether lets some further clients send one change each at the same time, beyond the planned operations. That is the operation with
 // a name, if Workload.Operations has it. It returns the longest latency, and the changes that got no decision of the service.
 func (l *Load) SendTogether(ctx context.Context, clients int, name string) (longest time.Duration, unserved []history.Operation) {
-	begin := l.extraBeginner(name)
 	results := make([]history.Operation, clients)
 	var running sync.WaitGroup
 	for i := range results {
-		l.mu.Lock()
-		client := l.takeClient()
-		call := l.addCall(client)
-		r := l.begin(call, begin(call))
-		l.mu.Unlock()
+		client, r := l.beginExtra(name)
 		running.Go(func() { results[i] = l.send(load.WithClient(ctx, client), r) })
 	}
 	running.Wait()

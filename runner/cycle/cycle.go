@@ -21,11 +21,11 @@ type scope struct {
 // cycle is one attempt of one cycle. It orders the stages, and its parts do the work.
 type cycle struct {
 	scope
-	deployment *deployment
-	cleanup    *cleanupStack // of this attempt alone
-	progress   progress
-	fit        *profile.Fit // nil unless findFit has found it
-	isMisfit   bool         // the fit changes the settings of this attempt
+	deployment         *deployment
+	cleanup            *cleanupStack // of this attempt alone
+	progress           progress
+	fit                *profile.Fit // nil unless findFit has found it
+	needsOtherSettings bool         // the fit changes the settings of this attempt
 
 	attached  *attachment // nil unless the service runs already
 	logs      *logScanner

@@ -105,7 +105,7 @@ func (d *databaseObserver) invariants() []history.Invariant {
 	return d.audit.auditor.Invariants()
 }
 
-// close follows a chain. An open connection could delay the stop of the database, and a node that restarts must find no change log.
+// close runs after a chain. An open connection could delay the stop of the database, and a node that restarts must find no change log.
 func (d *databaseObserver) close() {
 	d.sampler.Close()
 	if d.observer != nil {

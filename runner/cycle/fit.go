@@ -48,15 +48,15 @@ func (c *cycle) findFit(ctx context.Context) {
 	fitted := c.plan.Inputs
 	fitted.Fit = c.fit
 	if fitted.fittedSettings() != c.plan.Settings {
-		c.isMisfit = true
+		c.needsOtherSettings = true
 		c.progress.next = len(c.plan.Schedule.Rounds)
 	}
 }
 
-// needsFittedSettings keeps a failure, which the operations of the survey alone have caused.
+// needsFittedSettings is false after a failure. The survey has then found a bug without any fault, and a rerun could hide it.
 func (f *finishedRun) needsFittedSettings(context.Context) bool {
 	record := f.result.Record
-	return f.cycle.isMisfit && record.Verdict != metrics.Fail && !record.Interrupted && f.result.StopReason == nil
+	return f.cycle.needsOtherSettings && record.Verdict != metrics.Fail && !record.Interrupted && f.result.StopReason == nil
 }
 
 func (f *finishedRun) rerunWithFit(ctx context.Context) (Result, followUp) {

@@ -91,7 +91,7 @@ type Try struct {
 	IsFirst bool
 	// Observes says which profile of the service the cycle records.
 	Observes profile.Subject
-	// Fitting has the settings that a survey may change. Unless the cycle is the survey of a search, it finds Series.Fit if that is nil.
+	// Fitting has the settings that a survey may change. If Series.Fit is nil, a cycle outside a search runs its own survey.
 	Fitting profile.Fitting
 	// Baselines are those of profile.Survey, if the campaign has them.
 	Baselines json.RawMessage

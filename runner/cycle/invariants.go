@@ -155,7 +155,7 @@ func (a *audit) finish(ctx context.Context, isInOutage bool) error {
 	return a.nodes.checkExits()
 }
 
-// countForgotten records what a service without the guarantee durable has really lost, so that the result can say what it has excused.
+// countForgotten records the losses of a service without the guarantee durable. The result reports them as excused.
 func (a *audit) countForgotten(ctx context.Context) {
 	blaming, canBlame := a.auditor.(blamingAuditor)
 	if !canBlame || a.plan.Settings.Guarantees.Durable || a.rec.excusedUntil.Load() == 0 {

@@ -99,9 +99,9 @@ func whileStopped(ctx context.Context, t fault.Target, nodes []int, do func() er
 	return t.Node(nodes[0]).WhileStopped(ctx, func() error { return whileStopped(ctx, t, nodes[1:], do) })
 }
 
-// sendEachOperation makes sure that the control meets each operation: its few random ones may miss the only one that is read back.
-// It repeats the refused ones while that helps, because one may need the data of another. Those that an invariant reads back one by one
-// come last once more, so that nothing undoes them.
+// sendEachOperation sends each operation at least once, because the random load may miss the only one that is read back.
+// It retries refused operations until none of them succeeds, because one may need the data of another. At the end, it sends the
+// operations that an invariant reads back again, so that no other one undoes them.
 func (k *killer) sendEachOperation(ctx context.Context) error {
 	pending := slices.Clone(k.load.workload.Operations)
 	if len(pending) < 2 || k.staysDown {

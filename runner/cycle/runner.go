@@ -105,7 +105,7 @@ func (r *Runner) attempt(ctx context.Context, id runID) (Result, followUp) {
 	c.run(ctx, stages)
 	r.Fit = cmp.Or(r.Fit, c.fit)
 	run := &finishedRun{runner: r, cycle: c, id: id, suspicion: suspectHooks(c), isUsedUp: wasUsedUp(c)}
-	if c.isReusable() && !run.isUsedUp && !c.isMisfit {
+	if c.isReusable() && !run.isUsedUp && !c.needsOtherSettings {
 		run.result = c.rec.result()
 		result, next := run.decide(ctx)
 		if keepsCluster(c, result.Record, next) {

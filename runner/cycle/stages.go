@@ -37,7 +37,7 @@ func (c *cycle) stages(yield func([]stage) bool) {
 	if c.plan.experiment != nil && !yield(c.experimentStages(load, settleA, []stage{restart, probe, settleB})) {
 		return
 	}
-	if c.isMisfit && !yield([]stage{settleA}) { // no round follows the writes of its survey
+	if c.needsOtherSettings && !yield([]stage{settleA}) { // no round follows the writes of its survey
 		return
 	}
 	for c.progress.next < len(c.plan.Schedule.Rounds) && !c.skipsLaterRounds() {

@@ -9,7 +9,7 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// leastRepeats rules out luck. If the service draws the amount 1 or 2 at random, so many repeats all draw 1 once in 65,000 times.
+// leastRepeats rules out luck. Suppose that a service draws 1 or 2 at random. The odds that 16 repeats all draw 1 are 1 in 65,000.
 const leastRepeats = 16
 
 // compareAmounts completes the effect of an acknowledged attempt that has made all its regular changes.

@@ -98,13 +98,15 @@ func newBaseline(runs []run, late map[quantity]bool) (b *baseline, varying []sql
 	isRegular := map[sqlstate.Object]bool{}
 	for q := range seen {
 		terms, fits := fitSteps(q, runs, late[q])
+		isInEachRun := !slices.ContainsFunc(runs, func(r run) bool { return r.changes[b.Steps-1][q] == 0 })
+		isOlderAmount := q.Measure == amountRaised || q.Measure == amountLowered
 		switch {
 		case fits:
 			b.Terms[q] = terms
 			isRegular[q.Table] = true
 		case q.Measure.isOfRows():
 			varying = append(varying, q.Table)
-		case q.Measure.isOfOlderRows() && q.Measure.isAmount() && !late[q] && !slices.ContainsFunc(runs, func(r run) bool { return r.changes[b.Steps-1][q] == 0 }):
+		case isOlderAmount && isInEachRun && !late[q]:
 			b.Amounts = append(b.Amounts, q)
 		}
 	}

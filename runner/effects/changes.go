@@ -146,10 +146,10 @@ func (t tableChanges) addTotals() {
 func (t tableChanges) addByKey() {
 	older := make(map[sqlstate.Cell]int, t.then.Rows)
 	for row := range t.then.Rows {
-		older[keyOf(t.then, row)] = row
+		older[t.then.KeyOf(row)] = row
 	}
 	for row := range t.now.Rows {
-		key := keyOf(t.now, row)
+		key := t.now.KeyOf(row)
 		if before, isOlder := older[key]; isOlder {
 			t.addUpdate(before, row)
 			delete(older, key)
@@ -158,16 +158,6 @@ func (t tableChanges) addByKey() {
 		}
 	}
 	t.add("", rowsRemoved, float64(len(older)))
-}
-
-func keyOf(t *sqlstate.SampledTable, row int) (key sqlstate.Cell) {
-	const oddFactor = 0x9e3779b97f4a7c15
-	for i := range t.Columns {
-		if c := &t.Columns[i]; c.IsKey {
-			key = key*oddFactor + c.Cells[row]
-		}
-	}
-	return key
 }
 
 func (t tableChanges) addInsert(row int) {

@@ -33,7 +33,7 @@ const (
 // Learn runs each operation undisturbed. It takes at least a second, in which no operation runs. If it fails, Problem says why.
 func (o *Observer) Learn(ctx context.Context) {
 	err := o.learn(ctx)
-	for errors.Is(err, sqlstate.ErrInterrupted) { // at most once for each table
+	for errors.Is(err, sqlstate.ErrIncompleteLog) { // at most once for each table
 		err = o.learn(ctx)
 	}
 	if errors.Is(err, errUndecided) || ctx.Err() != nil {

@@ -58,7 +58,7 @@ func (u *usualResults) addRefusal(status int, words string) {
 	u.refusals[status] = words
 }
 
-// hasRefusal tells "409: sold out" from "409: lock is held".
+// hasRefusal reports whether a refusal is usual. "409: sold out" does not make "409: lock is held" usual.
 func (u *usualResults) hasRefusal(r result) bool {
 	words, isKnown := u.refusals[r.code]
 	return isKnown && (words == "" || words == wordsOf(r.problem))

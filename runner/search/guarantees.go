@@ -74,7 +74,7 @@ func addGuaranteeTests(s *service) {
 	}
 }
 
-// TestsDurability reports whether a cycle is the one after which the verdict on acknowledged changes needs no further fault.
+// TestsDurability reports whether a cycle is the last one that the verdict on durable and synced needs.
 func (g *Generator) TestsDurability(c Cycle) bool {
 	t := c.moves[0].target
 	if synced := g.table.byName[profile.PromisePrefix+"synced"]; synced != nil {

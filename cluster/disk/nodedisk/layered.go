@@ -8,11 +8,11 @@ import (
 	"chaosctl/cluster/hook/callhook"
 )
 
-// layered is the disk model on a simulated drive. A power cut freezes both, and then the model takes the data.
+// layered is the disk model on a simulated drive. A power cut freezes both, and then the model discards the unsynced data.
 //
 // The model loses more than the drive. Take a store that renames snap/new to snap/current, and syncs only the parent of snap. The journal
 // of ext4 commits all directories at once, so the drive keeps that rename, which XFS would lose. But the model sees only system calls.
-// If it has missed a change, as one through io_uring, or if the drive has failed requests, the drive takes the data instead.
+// If it has missed a change, as one through io_uring, or if the drive has failed requests, the drive discards the data instead.
 type layered struct {
 	*mounted
 	model *modelled

@@ -57,7 +57,7 @@ func (p Port) SetOpen(isOpen bool) error {
 		}
 		var listens int
 		listens, err = unix.GetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_ACCEPTCONN)
-		if listens != 0 { // later connections would inherit a second shutdown, and read an EOF before their request
+		if listens != 0 { // after a second shutdown, new connections would read EOF before their request
 			err = unix.Shutdown(int(fd), unix.SHUT_RD)
 		}
 	})
