@@ -12,6 +12,7 @@ TEST_FLAGS = -count 1 -vet=off $(BUILD_FLAGS) -tags '$(TAGS)' -timeout 90m
 # gcc is for the race detector. It ignores the code of SQLite, which was translated from C and would take six times as long. By
 # default, each program with the detector sleeps for a second before it ends.
 RACE := -race -gcflags=modernc.org/...=-race=false
+RACE_EXEC := -exec "'$(abspath .ci/exec-with-race)'"
 export GORACE := atexit_sleep_ms=0
 
 CORES = $(shell nproc)
@@ -60,7 +61,7 @@ test-examples: deps $(GOTESTSUM) ## test the module in examples/
 
 .PHONY: test-race-core
 test-race-core: deps build $(GOTESTSUM) ## test the packages that run cycles with the race detector
-	@CGO_ENABLED=1 $(call go_test,pkgname) $(RACE) -p $$(($(CORES) + 1)) -parallel 2 $(call packages_with,//ci:race always)
+	@CGO_ENABLED=1 $(call go_test,pkgname) $(RACE) $(RACE_EXEC) -p $$(($(CORES) + 1)) -parallel 2 $(call packages_with,//ci:race always)
 
 # test/suites/e2e begins with tests that run one at a time, which leaves room for a second package.
 .PHONY: test-e2e
@@ -108,7 +109,7 @@ test-race: deps build $(GOTESTSUM)
 	@race='$(RACE)'; type -P gcc >/dev/null || { race=; echo "test-race: gcc is missing: testing without the race detector"; }; \
 	packages="$$(go list -tags $(TAGS) -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./... | \
 		grep -vxF $(patsubst ./%,-e chaosctl/%,$(call packages_with,//ci:race never)))"; \
-	$(call go_test,pkgname) $$race -p $$(($(CORES) + 1)) -parallel 2 $$packages
+	$(call go_test,pkgname) $$race $(RACE_EXEC) -p $$(($(CORES) + 1)) -parallel 2 $$packages
 
 # Build the TypeScript SDK and test it against a real server.
 .PHONY: test-sdk
