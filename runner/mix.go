@@ -83,11 +83,13 @@ func checkRoom(place lab.Kind, nodes int) error {
 
 // Supported returns the schedules that the settings, the system, the lab and its host support, and why the others are left out.
 func (r Registry) Supported(ctx context.Context, texts []string, settings cycle.Settings, service system.Kind, place lab.Kind) (supported []string, leftOut error) {
+	checked := map[cycle.Settings]error{} // a check plans all operations, and most schedules share their settings
 	checkWorkload := func(s cycle.Settings) error {
-		if workload, exists := r.workload(s.Workload); exists {
-			return CheckWorkload(workload, service, s, service.Program, nil)
+		workload, exists := r.workload(s.Workload)
+		if _, isChecked := checked[s]; exists && !isChecked {
+			checked[s] = CheckWorkload(workload, service, s, service.Program, nil)
 		}
-		return nil
+		return checked[s]
 	}
 	isWorkloadSuitable := checkWorkload(settings) == nil // else the plan reports it, and no schedule is to blame
 	var reasons []error

@@ -52,7 +52,7 @@ func NewPlan(r Registry, c Campaign) (*Plan, error) {
 			v.errs = append(v.errs, err)
 		}
 	}
-	v.settings(p)
+	v.settings(r, c)
 	v.errs = append(v.errs, CheckRoles(service, c.Settings))
 	v.check(serviceErr == nil, "system", "%v", serviceErr)
 	v.check(placeErr == nil, "lab", "%v", placeErr)

@@ -43,8 +43,15 @@ type FieldError struct {
 
 func (e *FieldError) Error() string { return "--" + e.Field + ": " + e.Problem }
 
-func (v *validation) settings(p *Plan) {
-	c, workloads := p.Campaign, p.Registry.WorkloadNames()
+// CheckSettings returns the mistakes that NewPlan finds without looking at the faults.
+func CheckSettings(r Registry, c Campaign) error {
+	v := validation{}
+	v.settings(r, c)
+	return errors.Join(v.errs...)
+}
+
+func (v *validation) settings(r Registry, c Campaign) {
+	workloads := r.WorkloadNames()
 	v.inRange("first", c.First, MaxCycles)
 	v.inRange("cycles", c.Cycles, MaxCycles)
 	v.check(c.For == 0 || c.For >= time.Second && c.For <= MaxFor, "for", "%v must be from 1s to %v", c.For, MaxFor)
@@ -149,10 +156,12 @@ func (v *validation) faults(p *Plan, isResolved bool) {
 // workloads checks that the system suits each workload of a plan that is valid otherwise.
 func (v *validation) workloads(p *Plan) {
 	checked, refused := map[string]bool{}, map[string]bool{}
+	tried := map[cycle.Settings]bool{}
 	for _, s := range p.Schedules {
 		settings := p.With(s.Options)
 		name := settings.Workload
-		if !refused[name] {
+		if !refused[name] && !tried[settings] {
+			tried[settings] = true
 			err := CheckWorkload(p.tryOf(s).Workload, p.Service, settings, p.Binary, p.SetWithSecrets())
 			v.check(err == nil, "workload", "%v", err)
 			refused[name] = err != nil

@@ -135,6 +135,11 @@ func newPlan(ctx context.Context, base runner.Registry, q Request, discover disc
 		return nil, err
 	}
 	p.without = q.Without
+	if len(q.Faults) == 0 { // choosing the faults takes time, and needs valid settings
+		if err := runner.CheckSettings(r, c); err != nil {
+			return nil, given.locate(c.Selection, err)
+		}
+	}
 	c.Faults, p.LeftOut = q.schedules(ctx, r, &c)
 	takesWithout := len(given.Faults) == 0 && (len(q.Faults) > 0 || service.Regressions != "")
 	if c.Faults, err = applyWithout(c, r.FaultsFor(service), q.Without, takesWithout); err != nil {
