@@ -31,6 +31,7 @@ var _ application.Server = (*adapter)(nil)
 // Limits of stored responses, in bytes.
 const (
 	maxStoredResponse = 16 << 10 // of an operation
+	maxStoredBody     = 16 << 10 // of a request, unless a check may read it
 	maxShownResponse  = 2 << 10  // of an invariant
 )
 
@@ -140,7 +141,7 @@ func (a applicationAdapter) performSteps(ctx context.Context, n cluster.NodeConf
 	var reached []int
 	// An invariant may see the effect of a step before its response, so the entry must show it first.
 	announce := func(v expand.Variables) {
-		p.seen.setStep(p.step, o.steps[p.step], v)
+		p.seen.setStep(p.step, o.steps[p.step], v, a.ledger.keepsBodies)
 		if entry == nil {
 			entry = a.ledger.begin(p.seen)
 		}

@@ -59,6 +59,7 @@ func kindOf(d *Definition) system.Kind {
 		Open: func(o system.Options) cluster.Server {
 			a := newAdapter(compile(d.with(o.Settings)), limits.inheritedFrom(o.Timeout))
 			a.progress = o.Progress
+			a.ledger.keepsBodies = a.ledger.keepsBodies || o.KeepsBodies
 			if d.hasOnlyNodes() {
 				return nodesOnly{a, a, a, a}
 			}

@@ -33,15 +33,18 @@ type sighting struct {
 type seenStep struct {
 	Request  string          `json:"request,omitempty"`
 	Body     json.RawMessage `json:"body,omitempty"`
+	BodySize int             `json:"omitted_body_bytes,omitempty"`
 	Args     []string        `json:"args,omitempty"` // of a command or a method
 	Response json.RawMessage `json:"response,omitempty"`
 }
 
 // setStep records the request of a step, in place of an earlier attempt.
-func (s *sighting) setStep(index int, r *request.Request, v expand.Variables) {
+func (s *sighting) setStep(index int, r *request.Request, v expand.Variables, keepsBodies bool) {
 	line, body, args := r.Preview(v)
 	next := seenStep{Request: line, Args: args}
-	if body != "" {
+	if len(body) > maxStoredBody && !keepsBodies {
+		next.BodySize = len(body)
+	} else if body != "" {
 		next.Body = jq.AsJSON(body)
 	}
 	s.Steps = append(slices.Clip(s.Steps[:index]), next)
@@ -74,7 +77,8 @@ func (s *sighting) String() string {
 
 // ledger remembers what clients have sent to a cluster. It is safe for concurrent use.
 type ledger struct {
-	isUsed bool // by an invariant
+	isUsed      bool // by an invariant
+	keepsBodies bool // of any size, because a check may read them
 
 	mu          sync.Mutex // guards the fields below
 	clock       int        // counts the ends of attempts
@@ -102,6 +106,7 @@ func newLedger(invariants map[string]invariantRequest) *ledger {
 	l := &ledger{byID: map[[3]string]*ledgerEntry{}, unfinished: map[application.Call]*progress{}}
 	for _, i := range invariants {
 		l.isUsed = l.isUsed || usesLists(i.Condition()) || i.each != ""
+		l.keepsBodies = l.keepsBodies || strings.Contains(i.Condition(), "body")
 	}
 	return l
 }

@@ -14,6 +14,7 @@ import (
 	"chaosctl/cluster/system"
 	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/check"
+	"chaosctl/metrics/history"
 	"chaosctl/runner/cycle"
 	"chaosctl/runner/schedule"
 )
@@ -144,7 +145,9 @@ func ProgramsOf(c Campaign) (program, next string) {
 // open returns an adapter for the cycles of a schedule.
 func (p *Plan) open(s schedule.Schedule) cluster.Server {
 	timeout := cmp.Or(p.Service.Defaults.RequestTimeout, cycle.WriteTimeout(p.With(s.Options), s))
-	return p.Service.Open(system.Options{Program: p.Binary, Timeout: timeout, Settings: p.systemSettings})
+	builtin := check.Names(check.All(), history.Applications)
+	hasOwnChecker := slices.ContainsFunc(p.Checkers, func(name string) bool { return !slices.Contains(builtin, name) })
+	return p.Service.Open(system.Options{Program: p.Binary, Timeout: timeout, Settings: p.systemSettings, KeepsBodies: hasOwnChecker})
 }
 
 // ExperimentRunner returns a runner without a schedule, an adapter, a lab and files.

@@ -118,6 +118,8 @@ type Options struct {
 	Settings map[string]string
 	// Progress gets a line about what the start of a node waits for. It may be nil, and is safe for concurrent use.
 	Progress func(line string)
+	// KeepsBodies asks for large bodies in the data of operations too, because a checker of the user may read them.
+	KeepsBodies bool
 }
 
 // Campaign holds the size and the faults of a campaign, unless the user chooses others. Zero values select those of all campaigns.
