@@ -104,7 +104,9 @@ func (k knownFailure) check(m *mistakes, path string) {
 	if !slices.Contains([]string{"", "newest", "old"}, k.Writes) {
 		m.add(path+".writes", "%q must be newest or old", k.Writes)
 	}
-	if k.Request != "" && !requestName.MatchString(k.Request) {
+	if k.Request == "*" && k.Operation == "" {
+		m.add(path+".request", `"*" stands for all requests of one operation: add the key operation`)
+	} else if k.Request != "" && k.Request != "*" && !requestName.MatchString(k.Request) {
 		m.add(path+".request", `%q must have two roles and a name, as in "api → db: COMMIT"`, k.Request)
 	}
 	if k.Request != "" && k.Role != "" {

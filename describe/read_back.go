@@ -72,31 +72,33 @@ func (a auditor) readBack(ctx context.Context, n cluster.NodeConfig, i invariant
 func sumUp(entries []ledgerEntry, results []*history.Evaluation, mayLack int) history.Evaluation {
 	sum := history.Evaluation{Checked: len(entries)}
 	var undecided *history.Evaluation
-	var keys []string
-	unanswered := 0
+	var missing history.Missing
 	for index, e := range results {
 		switch {
 		case e == nil || e.Holds:
 		case !e.IsBroken():
 			undecided = e
 		default:
-			if len(keys) == 0 {
+			if missing.Count == 0 {
 				sum.Detail = e.Detail
 			}
-			keys = append(keys, entries[index].progress.seen.Key)
-			if e.Missing != nil {
-				unanswered += e.Missing.Unanswered
+			if missing.Count < maxMissingKeys {
+				missing.Keys = append(missing.Keys, entries[index].progress.seen.Key)
 			}
+			missing.Count++
+			missing.Unanswered += e.Missing.Unanswered
+			missing.Refused += e.Missing.Refused
+			missing.Surplus += e.Missing.Surplus
 		}
 	}
 	switch {
-	case len(keys) > mayLack:
-		sum.Missing = &history.Missing{Count: len(keys), Keys: keys[:min(len(keys), maxMissingKeys)], Unanswered: unanswered}
+	case missing.Count > mayLack:
+		sum.Missing = &missing
 		return sum
 	case undecided != nil:
 		return *undecided
 	}
-	return history.Evaluation{Holds: true, Checked: len(entries), Tolerated: len(keys)}
+	return history.Evaluation{Holds: true, Checked: len(entries), Tolerated: missing.Count}
 }
 
 // readBackOne asks as the client that has sent the operation, because others may not see its data.
@@ -126,11 +128,21 @@ func (a auditor) readBackOne(ctx context.Context, n cluster.NodeConfig, i invari
 	leadsElsewhere := got.IsRedirect() && !got.IsListed()
 	isAboutData := got.WasSent() && !leadsElsewhere && got.Code != http.StatusUnauthorized && got.Code != http.StatusTooManyRequests
 	e := a.evaluationOf(ctx, i, got, isAboutData)
-	if e.IsBroken() && got.Rejection == nil {
+	if !e.IsBroken() {
+		return e
+	}
+	if got.Rejection == nil {
 		e.Detail = strings.TrimSuffix(fmt.Sprintf("status %d: %s", got.Code, e.Detail), ": ")
 	}
-	if e.IsBroken() && got.Code >= http.StatusInternalServerError {
-		e.Missing = &history.Missing{Count: 1, Unanswered: 1}
+	e.Missing = &history.Missing{Count: 1}
+	switch {
+	case got.Code >= http.StatusInternalServerError:
+		e.Missing.Unanswered = 1
+	case got.Code == http.StatusNotFound, got.Code == http.StatusGone:
+	case got.Code >= http.StatusBadRequest:
+		e.Missing.Refused = 1
+	case got.Rejection != nil && i.HasSurplus(ctx, got, call):
+		e.Missing.Surplus = 1
 	}
 	return e
 }

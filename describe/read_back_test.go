@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -142,6 +143,55 @@ invariants:
 		e := app.evaluate(name)
 		if e.IsBroken() != (name == "broken") || e.Error != "" || (e.Problem == "") != (problem == "") || !strings.Contains(e.Problem, problem) {
 			t.Errorf("%s: %+v", name, e)
+		}
+	}
+}
+
+func TestReadBackTellsWhyItFails(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		condition, response string
+		status              int
+		want                history.Missing
+	}{
+		{". == 1", "0", 200, history.Missing{}},
+		{". == 1", "3", 200, history.Missing{Surplus: 1}},
+		{`. == "1"`, `"2"`, 200, history.Missing{Surplus: 1}},
+		{".paid == 50", `{"id": 7, "paid": 100}`, 200, history.Missing{Surplus: 1}},
+		{".paid == 50", `{"id": 7, "paid": 0}`, 200, history.Missing{}},
+		{"(.mails | length) == 1", `{"mails": [{}, {}]}`, 200, history.Missing{Surplus: 1}},
+		{".waiting == 0", `{"waiting": 2}`, 200, history.Missing{}},
+		{". == 1", "2", 404, history.Missing{}},
+		{". == 1", "2", 403, history.Missing{Refused: 1}},
+		{". == 1", "2", 500, history.Missing{Unanswered: 1}},
+	} {
+		description := "operations: {pay: PUT /}\ninvariants: {once: {each: pay, request: 'GET /{{.Key}}', result: '" + c.condition + "'}}"
+		app := openApp(t, description, func(w http.ResponseWriter, r *http.Request) {
+			if r.Method == http.MethodGet {
+				w.WriteHeader(c.status)
+				fmt.Fprint(w, c.response)
+			}
+		})
+		app.perform(0, "pay", "a")
+		c.want.Count, c.want.Keys = 1, []string{"a"}
+		if got := app.evaluate("once").Missing; !reflect.DeepEqual(got, &c.want) {
+			t.Errorf("%s at %d %s: %+v, want %+v", c.condition, c.status, c.response, got, c.want)
+		}
+	}
+}
+
+func TestLargeBodyIsKeptOnlyForAnInvariantThatNamesIt(t *testing.T) {
+	t.Parallel()
+	const size = 20_000
+	for condition, isKept := range map[string]bool{"$acked | length == 1": false, "$acked[0].body | length == 20000": true} {
+		app := openApp(t, "operations: {upload: {request: PUT /, body: "+strings.Repeat("x", size)+"}}\n"+
+			"invariants: {kept: {request: GET /, result: '"+condition+"'}}", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "{}") })
+		data := app.perform(0, "upload", "a").Data
+		if len(data) > size != isKept || strings.Contains(data, `"omitted_body_bytes":20000`) == isKept {
+			t.Errorf("%s: the operation keeps %.100s", condition, data)
+		}
+		if e := app.evaluate("kept"); !e.Holds {
+			t.Errorf("%s: %+v", condition, e)
 		}
 	}
 }

@@ -83,7 +83,7 @@ func (d Diagnosis) isAbout(s Symptom) bool {
 // diagnosisOf returns the result of the trials for a symptom, or the zero value if none has run.
 func diagnosisOf(r Record, s Symptom) Diagnosis {
 	for _, d := range r.Diagnoses {
-		if d.Narrowing == nil && d.Signature == s.Signature && d.Operation == s.Operation && d.Request == s.Request {
+		if d.Narrowing == nil && d.Signature == s.Signature && d.Overlaps(Scope{Operation: s.Operation}) && d.Request == s.Request {
 			return d
 		}
 	}
@@ -101,6 +101,9 @@ func attributed(r Record, s Symptom) Symptom {
 	s.Disk = cases[0].Disk
 	s.Request = smallest.Request
 	s.Role = smallest.Role
+	if s.isOfInvariant() && (s.Operation == "" || smallest.Request == "") {
+		s.Operation = smallest.Operation
+	}
 	s.Interruption = tracedIn(s, smallest)
 	s.IsUnlinked = s.IsUnlinked || smallest.IsUnlinked
 	if smallest.Interruption != nil {
@@ -182,9 +185,7 @@ func smallerTrial(r Record, s Symptom) *Symptom {
 	if trial.lacksLinkToDisk() {
 		trial.PowerCut = nil
 	}
-	if trial.Loss != nil {
-		trial.Loss = &Loss{Shape: trial.Loss.Shape, AtMS: trial.Loss.AtMS} // as it is stored
-	}
+	trial.Loss = trial.Loss.stored()
 	return &trial
 }
 

@@ -146,9 +146,7 @@ func newFailureExample(r Record, f Finding, s Symptom, position int) failureExam
 			len(r.FaultWindows), position, len(r.PrecededBy), len(r.FaultSpec), r.Cycle,
 		},
 	}
-	if s.Loss != nil {
-		e.Loss = &Loss{Shape: s.Loss.Shape, AtMS: s.Loss.AtMS}
-	}
+	e.Loss = s.Loss.stored()
 	if position > 0 && len(f.Keys) > 0 {
 		e.Key = f.Keys[0]
 	}
@@ -208,15 +206,19 @@ func (c *failureCounter) joined() *failureCounter {
 	return joined
 }
 
-// clarity is higher for the scope that stands for others in joined: it has an age of writes, a role, or more masks in its request.
+// clarity is higher for the scope that stands for others in joined: it has an age of writes, a role, more masks in its request, or the
+// operation of that request.
 func (s Scope) clarity() int {
-	return countIf(s.Writes != "") + countIf(s.Role != "") + strings.Count(s.Request, "*")
+	return countIf(s.Writes != "") + countIf(s.Role != "") + strings.Count(s.Request, "*") + countIf(s.Request != "" && s.Operation != "")
 }
 
 // standsFor reports whether two keys are equal, except that the first has a more exact scope.
 func (k failureKey) standsFor(other failureKey) bool {
 	other.scope.Writes = cmp.Or(other.scope.Writes, k.scope.Writes)
 	other.scope.Role = cmp.Or(other.scope.Role, k.scope.Role)
+	if other.scope.Request != "" {
+		other.scope.Operation = cmp.Or(other.scope.Operation, k.scope.Operation)
+	}
 	if coversRequest(k.scope.Request, other.scope.Request) {
 		other.scope.Request = k.scope.Request
 	}

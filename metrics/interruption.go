@@ -67,8 +67,8 @@ func (i Interruption) String() string {
 }
 
 // interruptedBy returns the symptom as traced to a request. The title gains the request and its outcome, as in "... if the response to
-// api → db: COMMIT is lost". For an invariant, the title then begins with the operation, if that is known. The signature stays. The
-// request explains the failure, so the symptom no longer blames a role or a disk.
+// api → db: COMMIT is lost". For an invariant, the operation joins the scope and begins the title, if it is known: two operations may
+// send requests with one name. The signature stays. The request explains the failure, so the symptom no longer blames a role or a disk.
 func (s Symptom) interruptedBy(i Interruption) Symptom {
 	s.Interruption = &i
 	s.Candidates = nil
@@ -81,18 +81,22 @@ func (s Symptom) interruptedBy(i Interruption) Symptom {
 		s.Disk = IntactDisk
 	}
 	if s.isOfInvariant() && i.Operation != "" && !s.hasQuietRole() {
-		s.Title = message.OneLine(i.Operation) + " breaks " + s.Checker
+		s.Operation = message.OneLine(i.Operation)
+		s.Title = s.Operation + breaks + s.Checker
 	}
 	s.Title += " " + i.String()
 	s.Request = i.Request
 	return s
 }
 
+// breaks stands between an operation and an invariant in a title.
+const breaks = " breaks "
+
 func (s Symptom) hasQuietRole() bool { return s.Stall != nil && len(s.Stall.Roles) > 0 }
 
 func (s Symptom) hasFrame() bool { return s.Signature.withoutFrame() != s.Signature }
 
-// anyRequest stands for all requests of a link, as in "api → db: *".
+// anyRequest stands for all requests of a link, as in "api → db: *". Alone, it stands for all requests of an operation.
 const anyRequest = "*"
 
 // linkOf returns the roles of a request.
@@ -106,6 +110,9 @@ func isSameRequest(a, b string) bool { return a == b || coversRequest(a, b) || c
 
 // coversRequest lets a * stand for one value. "POST /orders/*" must not cover "POST /orders/*/refund", which is other code.
 func coversRequest(pattern, request string) bool {
+	if pattern == anyRequest {
+		return request != ""
+	}
 	link, name, _ := strings.Cut(pattern, ": ")
 	if link != linkOf(request) || !strings.Contains(name, "*") {
 		return false

@@ -42,25 +42,41 @@ func (k KnownFailure) matches(r Record, s Symptom, entries []KnownFailure) bool 
 // areAllOwn reports whether each failed operation of a symptom was seen to be interrupted, and only at requests that have entries.
 // That needs no trial.
 func areAllOwn(s Symptom, entries []KnownFailure) bool {
-	lacksEntry := func(request string) bool {
-		return !slices.ContainsFunc(entries, func(k KnownFailure) bool { return k.Names(s) && k.acceptsAnyFaultAt(request) })
-	}
-	return !slices.ContainsFunc(s.Candidates, func(c Candidates) bool { return len(c.Own) == 0 || slices.ContainsFunc(c.Own, lacksEntry) })
+	return !slices.ContainsFunc(s.Candidates, func(c Candidates) bool {
+		lacksEntry := func(request string) bool {
+			return !slices.ContainsFunc(entries, func(k KnownFailure) bool { return k.Names(s) && k.AcceptsAnyFaultAt(c.operationIn(s), request) })
+		}
+		return len(c.Own) == 0 || slices.ContainsFunc(c.Own, lacksEntry)
+	})
 }
 
-func (k KnownFailure) acceptsAnyFaultAt(request string) bool {
-	return len(k.Faults) == 0 && k.Request != "" && isSameRequest(k.Request, request)
+// operationIn returns the Scope.Operation that a symptom would get from one of its candidates.
+func (c Candidates) operationIn(s Symptom) string {
+	return s.interruptedBy(Interruption{Operation: c.Operation}).Operation
+}
+
+// AcceptsAnyFaultAt reports whether the entry is one for a request of an operation. The operation is "" if it is unknown.
+func (k KnownFailure) AcceptsAnyFaultAt(operation, request string) bool {
+	return len(k.Faults) == 0 && k.Request != "" && k.covers(Scope{Operation: operation, Request: request})
+}
+
+// covers is Overlaps, except that an entry for all requests of an operation takes no request of an unknown one.
+func (k KnownFailure) covers(s Scope) bool {
+	needsOperation := k.Request == anyRequest && s.Request != ""
+	return k.Overlaps(s) && (!needsOperation || k.Operation == s.Operation)
 }
 
 // mayMatchRequest is mayMatch for an entry with a request. With faults, it also accepts operations without a link to that request.
 func (k KnownFailure) mayMatchRequest(r Record, s Symptom) bool {
 	switch {
 	case s.Request == "":
-		return slices.ContainsFunc(s.Candidates, func(c Candidates) bool { return slices.ContainsFunc(c.Requests, k.acceptsAnyFaultAt) })
+		return slices.ContainsFunc(s.Candidates, func(c Candidates) bool {
+			return slices.ContainsFunc(c.Requests, func(request string) bool { return k.AcceptsAnyFaultAt(c.operationIn(s), request) })
+		})
 	case len(k.Faults) == 0:
 		return !s.IsUnlinked
 	}
-	return includes(kindsOf(faultsBefore(r, undated(s))...), k.Faults)
+	return includes(kindsOf(faultsBefore(r, asJudged(r, s))...), k.Faults)
 }
 
 // namesRole reports whether a fault has hit the role of the entry, if it has one.
@@ -75,7 +91,7 @@ func SuspectedKnown(entries []KnownFailure, r Record, s Symptom) []KnownFailure 
 
 func (k KnownFailure) mayMatch(r Record, s Symptom) bool {
 	suspects := suspectsOf(r, s)
-	before := faultsBefore(r, undated(s))
+	before := faultsBefore(r, asJudged(r, s))
 	wasTakenForLoss := s.Stall != nil && slices.Contains(disksOf(before), k.Disk) // an entry may describe undone work as a loss
 	if slices.Contains(disksOf(suspects), k.Disk) || wasTakenForLoss {
 		s.Disk = k.Disk
@@ -92,17 +108,16 @@ func (k KnownFailure) mayMatch(r Record, s Symptom) bool {
 	case slices.Contains(k.Faults, noFault):
 		return k.namesEffects(r, s)
 	case len(suspects) == 0:
-		return k.namesEffects(r, undated(s))
+		return k.namesEffects(r, asJudged(r, s))
 	}
 	return includes(kindsOf(before...), k.Faults) &&
 		slices.ContainsFunc(suspects, func(w history.FaultWindow) bool { return k.namesFault(w, r.Roles) })
 }
 
-// undated removes the time from the symptom of a user's check. An entry for it may name
-// all faults of the cycle, even for an invariant that broke before the first one.
-func undated(s Symptom) Symptom {
-	if s.isOfUserCheck() {
-		s.SeenMS = 0
+// asJudged keeps the verdicts of older formats. Their entries could also name the faults that came after the symptom.
+func asJudged(r Record, s Symptom) Symptom {
+	if r.HasOldFormat() {
+		return undated(s)
 	}
 	return s
 }
@@ -124,7 +139,7 @@ func (k KnownFailure) namesFault(w history.FaultWindow, roles history.Roles) boo
 // Names reports whether the entry has the signature and the scope of a symptom, whatever its faults.
 func (k KnownFailure) Names(s Symptom) bool {
 	hasAlias := s.Former != "" && k.Operation == "" && k.Signature.Matches(s.Former)
-	return (k.Signature.Matches(s.Signature) || hasAlias) && k.Overlaps(s.Scope)
+	return (k.Signature.Matches(s.Signature) || hasAlias) && k.covers(s.Scope)
 }
 
 // namesLastRound reports whether the entry has a fault of the round in which a symptom appeared. Earlier rounds have settled without

@@ -60,7 +60,7 @@ func proposalsFor(r Record, s Symptom) (all []proposal) {
 		return all
 	}
 	if s.Suspects == nil {
-		return []proposal{own.naming(kindsBefore(r, undated(s)))}
+		return []proposal{own.naming(kindsBefore(r, s))}
 	}
 	suspects := suspectsOf(r, s)
 	var kinds []string
@@ -102,7 +102,8 @@ func (p proposal) naming(kinds []string) proposal {
 
 // replaces reports whether an entry makes another one needless. Trials will show that for a chain that has its faults.
 func (p proposal) replaces(other proposal) bool {
-	if p.Signature.Matches(other.Signature) && slices.ContainsFunc(other.candidates, p.acceptsAnyFaultAt) {
+	accepts := func(request string) bool { return p.AcceptsAnyFaultAt("", request) }
+	if p.Signature.Matches(other.Signature) && slices.ContainsFunc(other.candidates, accepts) {
 		return true
 	}
 	if other.isGuess && !p.isGuess {
@@ -114,25 +115,35 @@ func (p proposal) replaces(other proposal) bool {
 		return false
 	}
 	hasRole := p.Role == "" || p.Role == other.Role || other.isGuess
-	return p.Signature == other.Signature && p.Overlaps(other.Scope) && includes(other.kinds, p.Faults) && isAsBroad && hasRole
+	return p.Signature == other.Signature && p.covers(other.Scope) && includes(other.kinds, p.Faults) && isAsBroad && hasRole
 }
 
-// requestsOfLink is the number of requests of one link with the same outage or crash that blames the link. A client that never
-// reconnects breaks at each of them.
-const requestsOfLink = 3
+// The numbers of requests with one failure that make it a bug of their whole link or operation.
+const (
+	requestsOfLink      = 3 // a client that never reconnects has an outage or a crash at each request
+	requestsOfOperation = 2 // a missing transaction or a blind retry breaks an invariant at each later request
+)
 
-// withLinks adds an entry for each link that requestsOfLink blames.
-func withLinks(all []proposal) []proposal {
+// withWider adds an entry for each link and each operation that has enough guilty requests.
+func withWider(all []proposal) []proposal {
 	requests := map[failureName][]string{}
 	for _, p := range all {
-		if p.Request == "" || p.hasOperations {
+		request, enough := p.Request, requestsOfLink
+		switch {
+		case request == "":
+			continue
+		case !p.hasOperations:
+			p.Request = linkOf(request) + ": " + anyRequest
+		case p.Operation != "" && len(p.Faults) == 0:
+			p.Request, enough = anyRequest, requestsOfOperation
+		default:
 			continue
 		}
-		request := p.Request
-		p.Request = linkOf(request) + ": " + anyRequest
 		name := failureName{p.Signature, p.Scope}
-		requests[name] = withNew(requests[name], request)
-		if len(requests[name]) == requestsOfLink {
+		if !slices.ContainsFunc(requests[name], func(other string) bool { return isSameRequest(other, request) }) {
+			requests[name] = append(requests[name], request)
+		}
+		if len(requests[name]) == enough {
 			all = append(all, p)
 		}
 	}
@@ -163,9 +174,11 @@ func (all proposals) needed() (kept []proposal) {
 		sorted = append(sorted, p)
 	}
 	rank := func(p proposal) []int {
-		isOfLink := strings.HasSuffix(p.Request, ": "+anyRequest)
+		isWide := p.Request == anyRequest || strings.HasSuffix(p.Request, ": "+anyRequest)
+		lacksOperation := p.hasOperations && p.Operation == ""
 		return []int{
-			countIf(p.isGuess), countIf(len(p.candidates) > 0), len(p.kinds), countIf(p.Request != ""), countIf(!isOfLink),
+			countIf(p.isGuess), countIf(len(p.candidates) > 0), len(p.kinds), countIf(p.Request != ""), countIf(!isWide),
+			countIf(lacksOperation),
 			-strings.Count(p.Request, "*"), countIf(p.Role != ""), countIf(p.Writes == ""), countIf(p.Scope != p.of.scope),
 		}
 	}
@@ -173,7 +186,7 @@ func (all proposals) needed() (kept []proposal) {
 		return cmp.Or(slices.Compare(rank(a), rank(b)), cmp.Compare(fmt.Sprint(a), fmt.Sprint(b)))
 	}
 	slices.SortFunc(sorted, byRank)
-	sorted = withLinks(withRoles(sorted))
+	sorted = withWider(withRoles(sorted))
 	slices.SortFunc(sorted, byRank)
 	for _, p := range sorted {
 		if !slices.ContainsFunc(kept, func(other proposal) bool { return other.replaces(p) }) {

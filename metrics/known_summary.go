@@ -60,11 +60,14 @@ func withoutUnclear(entries []KnownFailure) []KnownFailure {
 
 func (k *KnownSummary) addNarrower(s Symptom) {
 	narrower := k.KnownFailure
-	if k.Request != "" {
-		return
-	}
 	narrower.Scope = s.Scope
-	if s.Request != "" && !s.IsUnlinked {
+	switch {
+	case k.Request != "" && (k.Operation != "" || !s.isOfInvariant()):
+		return
+	case k.Request != "":
+		narrower.Scope = k.Scope
+		narrower.Operation = s.Operation
+	case s.Request != "" && !s.IsUnlinked:
 		narrower.Faults = nil
 		narrower.Disk = ""
 	}
@@ -104,7 +107,7 @@ func (c *knownCounter) mismatch(k KnownFailure) string {
 		return ""
 	case !slices.ContainsFunc(others, func(name failureName) bool { return k.Overlaps(name.scope) }):
 		if k.Request != "" || k.Role != "" {
-			return "its signature also came at another request or role, which counts as new"
+			return "its signature also came at another request, operation or role, which counts as new"
 		}
 		return "its signature also came with another disk, other writes or another operation, which counts as new"
 	case k.Request != "":

@@ -112,7 +112,7 @@ func TestOfferedEntriesAcceptTheirCampaign(t *testing.T) {
 	diff(t, metrics.Continue, test.Evaluate(records).Decision)
 }
 
-func TestKnownInvariantMayAlsoNameALaterFault(t *testing.T) {
+func TestStoredEntryMayAlsoNameALaterFault(t *testing.T) {
 	t.Parallel()
 	r := cycleWith("kill pause power_cut", "loss")
 	s := &r.Symptoms[0]
@@ -126,7 +126,7 @@ func TestKnownInvariantMayAlsoNameALaterFault(t *testing.T) {
 	}
 }
 
-func TestEntriesForAFailureBeforeAnyFault(t *testing.T) {
+func TestStoredEntriesForAFailureBeforeAnyFault(t *testing.T) {
 	t.Parallel()
 	for signature, want := range map[metrics.Signature][]string{
 		"invariant: few": {"none", "kill pause"},

@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -82,10 +83,8 @@ func narrowed(r Record, s Symptom) (all []Symptom) {
 			return []Symptom{s}
 		}
 		for _, i := range guilty {
-			one := s.interruptedBy(i)
-			if !slices.ContainsFunc(all, func(other Symptom) bool { return other.Request == one.Request }) {
-				all = append(all, one)
-			}
+			i.Operation = cmp.Or(c.Operation, i.Operation) // the request may have been found guilty in another one
+			all = withTraced(all, s.interruptedBy(i))
 		}
 	}
 	if len(all) == 0 {

@@ -6,7 +6,7 @@ import "strings"
 type Scope struct {
 	Disk      string `json:"disk,omitempty"`      // of a loss: intact, power_cut or faulty
 	Writes    string `json:"writes,omitempty"`    // of a loss: newest or old
-	Operation string `json:"operation,omitempty"` // of an outage: a name, or all
+	Operation string `json:"operation,omitempty"` // of an outage: a name, or all; of an invariant: the one that has sent Request
 	Request   string `json:"request,omitempty"`   // to which it has been traced, as in Interruption
 	Role      string `json:"role,omitempty"`      // whose processes or disks its faults have hit, if it has no request
 }
@@ -41,7 +41,7 @@ func (s Scope) Heading(title string) string {
 	case FaultyDisk:
 		words = append(words, "after a disk fault")
 	}
-	if s.Operation != "" && s.Operation != AllOperations {
+	if s.Operation != "" && s.Operation != AllOperations && !strings.HasPrefix(title, s.Operation+breaks) {
 		words = append(words, "operation: "+s.Operation)
 	}
 	if len(words) == 0 || title == "" {

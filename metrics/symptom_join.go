@@ -34,6 +34,10 @@ func leadsTo(m *model.Model, deciding []Finding, cause, s Symptom) bool {
 	if missing.Unanswered == missing.Count {
 		return cause.Checker == RecoveryTimeCheck && cause.Operation != ""
 	}
+	// A refusal may also mean that the right to read is lost. So it needs an outage that includes the operation.
+	if v, _ := invariantOf(m, s); missing.Unanswered+missing.Refused == missing.Count && cause.Checker == RecoveryTimeCheck {
+		return cause.Operation == AllOperations || cause.Operation == v.Each
+	}
 	other := missingOf(m, cause)
 	return other != nil && other.Unanswered < other.Count && other.Count == missing.Count && includes(other.Keys, missing.Keys)
 }

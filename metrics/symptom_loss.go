@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/internal/input/clip"
 	"chaosctl/metrics/harshness"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/model"
@@ -16,8 +17,21 @@ import (
 type Loss struct {
 	Shape string  `json:"shape"` // such as "all 12 writes of the last 0.4 s before the kill"
 	AtMS  float64 `json:"at_ms"` // the fault that the shape names, or else when the loss was noticed
+	// Surplus is set if writes show too much, as when they were done twice. It has the words that then stand in place of "lost".
+	Surplus string `json:"surplus,omitempty"`
 
 	Operations []int `json:"-"` // the indexes of the writes; a stored record has none
+}
+
+// String returns the sentence of a result.
+func (l Loss) String() string { return cmp.Or(l.Surplus, "lost") + ": " + l.Shape }
+
+// stored returns the loss as a record has it. The loss may be nil.
+func (l *Loss) stored() *Loss {
+	if l == nil {
+		return nil
+	}
+	return &Loss{Shape: l.Shape, AtMS: l.AtMS, Surplus: l.Surplus}
 }
 
 // keptRun is the number of kept writes in a row that ends a loss. A few may lie among the lost ones, because clients write at the same
@@ -40,7 +54,9 @@ func narrowLoss(m *model.Model, s *Symptom, deciding []Finding) {
 
 func describeBrokenReadBack(m *model.Model, s *Symptom, v history.Invariant) {
 	if loss := model.LossOfOperations(m, v); len(loss.Lost) > 0 {
-		if stall := stallOf(m, v, loss); stall != nil {
+		if broken, _ := v.Violation(); broken.Missing.Surplus > 0 {
+			describeSurplus(m, s, loss, *broken)
+		} else if stall := stallOf(m, v, loss); stall != nil {
 			s.Disk = IntactDisk
 			describeStall(m, s, v, stall)
 		} else {
@@ -53,6 +69,21 @@ func describeBrokenReadBack(m *model.Model, s *Symptom, v history.Invariant) {
 		suspect(m, s, faultsSince(m, cmp.Or(held, &history.Evaluation{}).Began, broken.Ended))
 	}
 }
+
+// describeSurplus finds the suspects as for a loss, because the same faults have met the operations.
+func describeSurplus(m *model.Model, s *Symptom, loss model.Loss, broken history.Evaluation) {
+	describeLoss(m, s, loss)
+	s.Loss.Shape = fmt.Sprintf("%s; the first response was %s", describeSpan(loss.Lost, loss.Kept), clip.Line(broken.Detail, maxQuoted))
+	s.Loss.Surplus = "lost or surplus"
+	if broken.Missing.Surplus == broken.Missing.Count {
+		s.Loss.Surplus = "surplus"
+		s.Loss.Operations = nil
+		s.Writes = ""
+	}
+}
+
+// maxQuoted is the length of a response in the shape of a loss.
+const maxQuoted = 100
 
 func describeDataLoss(m *model.Model, s *Symptom, deciding []Finding) {
 	lead := findingOf(deciding, s.Checker)

@@ -68,6 +68,14 @@ func traced(m *model.Model, s Symptom) []Symptom {
 	return []Symptom{s}
 }
 
+// undated removes the time from the symptom of a user's check, which may stay broken and name the operations of later faults too.
+func undated(s Symptom) Symptom {
+	if s.isOfUserCheck() {
+		s.SeenMS = 0
+	}
+	return s
+}
+
 // hitsOf returns the requests of some operations that a fault has interrupted.
 func (t tracer) hitsOf(tasks []model.Task) []string {
 	return t.names(slices.DeleteFunc(t.Interrupted(t.faults), func(r *history.Request) bool {
@@ -164,8 +172,8 @@ func (t tracer) byOperations(tasks []model.Task) (all []Symptom, areLinked bool)
 				c.Hit = new(t.interruption(own[0], task))
 			}
 			open.Candidates = withCandidates(open.Candidates, c)
-		case !slices.ContainsFunc(all, func(s Symptom) bool { return s.Interruption.Request == names[0] }):
-			all = append(all, t.symptom.interruptedBy(t.interruption(linked[hit], task)))
+		default:
+			all = withTraced(all, t.symptom.interruptedBy(t.interruption(linked[hit], task)))
 		}
 	}
 	if len(open.Candidates) > 0 {
@@ -274,9 +282,18 @@ func (t tracer) operationOf(task model.Task) string {
 	return task[0].ID
 }
 
+// withTraced adds a symptom, unless there is one for its request and operation.
+func withTraced(all []Symptom, s Symptom) []Symptom {
+	if slices.ContainsFunc(all, func(other Symptom) bool { return other.Scope == s.Scope }) {
+		return all
+	}
+	return append(all, s)
+}
+
 func withCandidates(all []Candidates, c Candidates) []Candidates {
 	isSame := func(other Candidates) bool {
-		return slices.Equal(other.Requests, c.Requests) && slices.Equal(other.Own, c.Own) && other.IsBlind == c.IsBlind
+		hasSameRequests := slices.Equal(other.Requests, c.Requests) && slices.Equal(other.Own, c.Own)
+		return hasSameRequests && other.Operation == c.Operation && other.IsBlind == c.IsBlind
 	}
 	if slices.ContainsFunc(all, isSame) {
 		return all

@@ -65,7 +65,7 @@ func Evidence(f metrics.Failure) []string {
 		sentences = append(sentences, f.Stall.Text)
 	}
 	if f.Loss != nil {
-		sentences = append(sentences, "lost: "+f.Loss.Shape)
+		sentences = append(sentences, f.Loss.String())
 	}
 	sentences = append(sentences, describeUnsynced(f.PowerCut)...)
 	if len(f.Needs) > 0 {

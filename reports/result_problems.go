@@ -23,7 +23,7 @@ func (r result) listProblems() (all []screen.Paragraph) {
 		if p.Interruption != nil { // its last line names the request
 			heading = heading.Keep(screen.Height)
 		}
-		all = append(all, heading)
+		all = append(all, heading, paragraph("  ", r.withArrows(listOf("also at ", p.OtherRequests()))).Worth(worthEvidence))
 		all = append(all, r.example(p.Failures[0], i == 0)...)
 	}
 	if more := len(r.problems) - r.listed; more > 0 {
@@ -38,11 +38,15 @@ func (r result) headingOf(p problem.Problem) []string {
 		return []string{p.String()}
 	}
 	before, after := p.Interruption.Condition()
-	request := p.Interruption.Request
+	return []string{p.Title + " " + before, strings.TrimSpace(r.withArrows(p.Interruption.Request) + " " + after)}
+}
+
+// withArrows writes the arrows of requests in the characters of the terminal.
+func (r result) withArrows(text string) string {
 	if r.style.ASCII {
-		request = strings.Replace(request, "→", "->", 1)
+		return strings.ReplaceAll(text, "→", "->")
 	}
-	return []string{p.Title + " " + before, strings.TrimSpace(request + " " + after)}
+	return text
 }
 
 // milderFailures counts the cycles with an error or without a verdict. If they decide the campaign, the first gets its evidence.

@@ -162,7 +162,8 @@ func (p printer) event(e timeline.Event) {
 	const columns, prefix = 120, 20
 	parts := []string{printable(p.describe(e))}
 	switch {
-	case e.Kind == timeline.Output, e.Kind == timeline.Disk, e.Kind == timeline.Loss, e.Kind == timeline.Stall, e.Kind == timeline.Call: // their ends matter, too
+	case slices.Contains([]timeline.Kind{timeline.Output, timeline.Disk, timeline.Loss, timeline.Surplus, timeline.Stall, timeline.Call}, e.Kind):
+		// Their ends matter, too.
 		parts = splitAtSpaces(p.shorten(parts[0], 2*(columns-prefix)-prefix), columns-prefix)
 	case len(e.Requests) > 0, e.Kind == timeline.Request: // their words name the nodes
 		parts = splitAtSpaces(printable(strings.ReplaceAll(cmp.Or(e.Words, e.Detail), "→", p.ascii("→", "->"))), columns-prefix)

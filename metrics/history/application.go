@@ -31,6 +31,10 @@ type Missing struct {
 	Keys  []string `json:"keys"` // of the first ones
 	// Unanswered counts those for which the service only reported an error of its own, with a status of 500 or more.
 	Unanswered int `json:"unanswered,omitempty"`
+	// Refused counts those whose request the service has declined, with a status such as 403 that does not say "not found".
+	Refused int `json:"refused,omitempty"`
+	// Surplus counts those whose response has too much: it would be right with a smaller number or a shorter list.
+	Surplus int `json:"surplus,omitempty"`
 }
 
 // Evaluation is one check of an Invariant at one node.

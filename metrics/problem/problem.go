@@ -35,7 +35,7 @@ func List(s metrics.Summary) []Problem {
 		}
 	}
 	slices.SortStableFunc(groups, func(a, b []metrics.Failure) int { return compareCauses(a[0].Cause, b[0].Cause) })
-	groups = joinLinks(merge(groups, isRepeatedBy))
+	groups = joinWider(merge(groups, isRepeatedBy))
 	groups = merge(groups, areBrokenTogether)
 	groups = merge(groups, shareHint)
 	var problems []Problem
@@ -89,6 +89,16 @@ func (p Problem) DescribeFaults() string {
 	return "in a chain of " + strings.Join(p.Faults, ", ")
 }
 
+// OtherRequests returns the guilty requests besides that of the example.
+func (p Problem) OtherRequests() (requests []string) {
+	for _, f := range p.Failures[1:] {
+		if f.Request != "" && f.Request != p.Failures[0].Request && !slices.Contains(requests, f.Request) {
+			requests = append(requests, f.Request)
+		}
+	}
+	return requests
+}
+
 func compareCauses(a, b metrics.Attribution) int {
 	return cmp.Or(cmp.Compare(a.Harshness, b.Harshness), cmp.Compare(len(a.Faults), len(b.Faults)))
 }
@@ -115,7 +125,7 @@ func isRepeatedBy(mild, harsh metrics.Failure) bool {
 	}
 	needsNoFault := mild.Cause.Shown && len(mild.Cause.Faults) == 0
 	switch {
-	case needsNoFault && harsh.Request != "" && mild.Operation == harsh.Operation:
+	case needsNoFault && harsh.Request != "" && mild.Overlaps(metrics.Scope{Operation: harsh.Operation}):
 		return true
 	case mild.Request != "" || harsh.Request != "":
 		return mild.Request == harsh.Request || commits(mild.Request, harsh.Request) || commits(harsh.Request, mild.Request)
@@ -154,16 +164,16 @@ func commits(commit, write string) bool {
 	return write != "" && strings.HasPrefix(commit, link+": ") && strings.HasSuffix(commit, " after "+name)
 }
 
-// joinLinks joins the outages or crashes with one signature, if they happen at so many requests that their link is to blame.
-func joinLinks(groups [][]metrics.Failure) [][]metrics.Failure {
-	var ofLinks []metrics.KnownFailure
+// joinWider joins the failures that share an entry: they happen at so many requests that their link or their operation is to blame.
+func joinWider(groups [][]metrics.Failure) [][]metrics.Failure {
+	var entries []metrics.KnownFailure
 	for _, group := range groups {
-		ofLinks = append(ofLinks, entriesOf(group)...)
+		entries = append(entries, entriesOf(group)...)
 	}
 	return merge(groups, func(a, b metrics.Failure) bool {
-		return a.Request != "" && b.Request != "" && slices.ContainsFunc(ofLinks, func(k metrics.KnownFailure) bool {
+		return a.Request != "" && b.Request != "" && slices.ContainsFunc(entries, func(k metrics.KnownFailure) bool {
 			accepts := func(f metrics.Failure) bool {
-				return k.Signature == f.Signature.WithAnyMessage() && k.Overlaps(f.Scope)
+				return k.Signature == f.Signature.WithAnyMessage() && k.Names(metrics.Symptom{Signature: f.Signature, Scope: f.Scope})
 			}
 			return k.Request != "" && accepts(a) && accepts(b)
 		})
@@ -176,7 +186,7 @@ func happensAtKill(f metrics.Failure) bool {
 }
 
 func areBrokenTogether(a, b metrics.Failure) bool {
-	isOfOneKind := isInvariant(a) && isInvariant(b) || a.Operation != "" && b.Operation != ""
+	isOfOneKind := isInvariant(a) && isInvariant(b) || a.Operation != "" && b.Operation != "" && a.Checker == b.Checker
 	shareCycle := slices.Contains(a.Alongside, b.Signature) || slices.Contains(b.Alongside, a.Signature)
 	if a.Request != "" || b.Request != "" {
 		return isOfOneKind && shareCycle && a.Request == b.Request
@@ -201,7 +211,7 @@ func titleOf(group []metrics.Failure) string {
 		if isInvariant(f) && !slices.Contains(invariants, f.Checker) {
 			invariants = append(invariants, f.Checker)
 		}
-		if f.Operation != "" && !slices.Contains(operations, f.Operation) {
+		if f.Operation != "" && first.Operation != "" && !slices.Contains(operations, f.Operation) {
 			operations = append(operations, f.Operation)
 		}
 	}

@@ -31,6 +31,7 @@ const (
 	Output  Kind = "output"  // a node's log has an unusual line
 	Disk    Kind = "disk"    // a power cut has undone a change of a file
 	Loss    Kind = "loss"    // the shape of the lost writes
+	Surplus Kind = "surplus" // the same, if some of them show too much
 	Stall   Kind = "stall"   // acknowledged work was never done
 	Call    Kind = "call"    // a fault has hindered a call on a file
 	Request Kind = "request" // the operation of a failure has caused a request between nodes

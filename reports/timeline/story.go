@@ -188,6 +188,9 @@ func lossEvents(failures []metrics.Symptom) (events []Event) {
 		if s.Loss != nil {
 			e := moment(Loss, fromMilliseconds(s.Loss.AtMS)+2*time.Microsecond) // after its fault and the files
 			e.Detail = label + s.Loss.Shape
+			if s.Loss.Surplus != "" {
+				e.Kind = Surplus
+			}
 			events = append(events, e)
 		}
 	}

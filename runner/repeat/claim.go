@@ -52,7 +52,7 @@ func ClaimOf(r metrics.Record, s metrics.Symptom, copies int, maxRecovery time.D
 		c.MaxRecovery = maxRecovery
 	}
 	switch served := livenessOf(r).Served; {
-	case slices.Contains(served, s.Operation):
+	case s.Checker == metrics.RecoveryTimeCheck && slices.Contains(served, s.Operation):
 		c.Operations = []string{s.Operation}
 	case r.Family == history.Applications: // any of them may be the cause
 		c.Operations = served

@@ -34,7 +34,7 @@ func mayNameUnneededFaults(f metrics.Failure) bool {
 	return f.Excerpt != "" && !f.Cause.Shown && slices.ContainsFunc(f.Entries, func(k metrics.KnownFailure) bool { return len(k.Faults) > 1 })
 }
 
-// maxEntryWidth exceeds a screen, because scripts pick the entries that take one line. The name of a request comes on top.
+// maxEntryWidth exceeds a screen, because scripts pick the entries that take one line. The names of a request and an operation come on top.
 const maxEntryWidth = 100
 
 // entry relies on YAML having all escapes of Go.
@@ -43,7 +43,7 @@ func entry(k metrics.KnownFailure) []string {
 	if line := "  - {" + fields + ", note: " + strconv.Quote(k.Note) + "}"; len(line) <= screen.Width {
 		return []string{line}
 	}
-	if line := "  - {" + fields + "}"; len(line) <= maxEntryWidth+len(k.Request) {
+	if line := "  - {" + fields + "}"; len(line) <= maxEntryWidth+len(k.Request)+len(k.Operation) {
 		return []string{line}
 	}
 	lines := folded("  - signature: ", string(k.Signature))

@@ -1,0 +1,104 @@
+package metrics_test
+
+import (
+	"testing"
+	"time"
+
+	"chaosctl/internal/input/storedfile"
+	"chaosctl/metrics"
+	"chaosctl/metrics/history"
+	"chaosctl/metrics/problem"
+)
+
+// failingAt returns a cycle in which an operation fails after the lost response to its insert into a table.
+func failingAt(operation, table string) *bank {
+	b := newBank(true).run(table)
+	b.Operations[len(b.Operations)-1].ID = operation
+	return b.loseResponse().fail()
+}
+
+func onlyProblem(t *testing.T, records ...metrics.Record) problem.Problem {
+	t.Helper()
+	problems := problem.List(metrics.Summarize(metrics.CampaignInfo{}, records))
+	if len(problems) != 1 || len(problems[0].Entries) != 1 {
+		t.Fatalf("want one problem with one entry: %+v", problems)
+	}
+	return problems[0]
+}
+
+func TestEntryAcceptsNoOtherOperationAtItsRequest(t *testing.T) {
+	t.Parallel()
+	entry := onlyProblem(t, failingAt("credit", "audit").record()).Entries[0]
+	diff(t, true, metrics.HasOnlyKnownFailures(failingAt("credit", "audit").record(entry)))
+	diff(t, false, metrics.HasOnlyKnownFailures(failingAt("credit", "other").record(entry)))
+	diff(t, false, metrics.HasOnlyKnownFailures(failingAt("refund", "audit").record(entry)))
+
+	for operation, isKnown := range map[string]bool{"credit": true, "refund": false} {
+		killed := newBank(true).run("audit").kill(1).fail()
+		killed.Operations[len(killed.Operations)-1].ID = operation
+		diff(t, isKnown, metrics.HasOnlyKnownFailures(killed.record(entry)))
+	}
+}
+
+func TestRequestsOfOneOperationAreOneProblem(t *testing.T) {
+	t.Parallel()
+	p := onlyProblem(t, failingAt("order", "carts").record(), failingAt("order", "items").record())
+	diff(t, []string{"api → db: INSERT INTO items"}, p.OtherRequests())
+	diff(t, true, metrics.HasOnlyKnownFailures(failingAt("order", "stock").record(p.Entries...)))
+	diff(t, false, metrics.HasOnlyKnownFailures(failingAt("refund", "items").record(p.Entries...)))
+	diff(t, false, metrics.HasOnlyKnownFailures(failingAt("", "items").record(p.Entries...)))
+	diff(t, false, metrics.HasOnlyKnownFailures(newBank(true).run("order").fail().record(p.Entries...)))
+}
+
+func TestEntryForTwoOperationsGetsItsReplacements(t *testing.T) {
+	t.Parallel()
+	wide := entryAt("api → db: INSERT INTO audit")
+	records := []metrics.Record{failingAt("credit", "audit").record(wide), failingAt("refund", "audit").record(wide)}
+	credit, refund := wide, wide
+	credit.Operation, refund.Operation = "credit", "refund"
+	summary := metrics.Summarize(metrics.CampaignInfo{Known: []metrics.KnownFailure{wide}}, records)
+	diff(t, []metrics.KnownFailure{credit, refund}, summary.Known[0].Narrower)
+}
+
+func TestEntryForAFaultAcceptsNoEarlierFailure(t *testing.T) {
+	t.Parallel()
+	r := cycleWith("kill", "few")
+	r.Format = storedfile.Format
+	r.Symptoms[0] = metrics.Symptom{Signature: "invariant: few", Checker: "few", SeenMS: 500, Suspects: []int{}}
+	for fault, want := range map[string]int{"none": 1, "kill": 0} {
+		diff(t, want, len(metrics.MatchKnown([]metrics.KnownFailure{{Signature: "invariant: few", Faults: []string{fault}}}, r)))
+	}
+}
+
+// readingBack returns a cycle whose last operation cannot be read back.
+func readingBack(missing history.Missing, response string, isInOutage bool) metrics.Record {
+	b := newBank(true).run("credit").loseResponse()
+	end := b.now() + time.Second
+	missing.Count, missing.Keys = 1, []string{b.Operations[len(b.Operations)-1].Key}
+	broken := history.Evaluation{Began: end, Ended: end, Final: true, Missing: &missing, Detail: response}
+	b.Invariants = []history.Invariant{{Name: "once", Each: "credit", Evaluations: []history.Evaluation{broken}}}
+	findings := []metrics.Finding{{Checker: "once", Verdict: metrics.Fail, Gating: true, Signature: "invariant: once"}}
+	if isInOutage {
+		wait := history.LivenessWait{Operation: "credit", From: end - time.Second/2, Until: end, Error: response}
+		for at := wait.From; at < wait.Until; at += 10 * time.Millisecond {
+			wait.Attempts = append(wait.Attempts, at)
+		}
+		b.Liveness = []history.LivenessCheck{{Began: wait.From, Ended: end, Waits: []history.LivenessWait{wait}}}
+		findings = append(findings, metrics.Finding{Checker: metrics.RecoveryTimeCheck, Verdict: metrics.Fail, Gating: true})
+	}
+	return metrics.NewRecord(cycleInfo(), &b.History, metrics.Fail, findings)
+}
+
+func TestSurplusIsNoLoss(t *testing.T) {
+	t.Parallel()
+	s := readingBack(history.Missing{Surplus: 1}, "2", false).Failures()[0]
+	diff(t, "surplus: the one write that was acknowledged at 3.100; the first response was 2", s.Loss.String())
+}
+
+func TestOutageExplainsRefusedReadBacks(t *testing.T) {
+	t.Parallel()
+	refused := readingBack(history.Missing{Refused: 1}, "status 403: no", true).Failures()
+	diff(t, 1, len(refused))
+	diff(t, []string{"once"}, refused[0].Following)
+	diff(t, 2, len(readingBack(history.Missing{}, "status 404: no", true).Failures()))
+}
