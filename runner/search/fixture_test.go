@@ -128,7 +128,8 @@ func (c *campaign) record(s schedule.Schedule, observes profile.Subject) metrics
 		}
 		if c.failsAt != "" && strings.Contains(f.String(), c.failsAt) {
 			r.Verdict = metrics.Fail
-			r.Symptoms = []metrics.Symptom{{Signature: "data loss"}}
+			r.Findings = []metrics.Finding{{Checker: metrics.AckedLostCheck, Verdict: metrics.Fail, Gating: true}}
+			r.Symptoms = []metrics.Symptom{{Signature: "data loss", Checker: metrics.AckedLostCheck}}
 			break
 		}
 	}

@@ -1,6 +1,7 @@
 package search
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -36,6 +37,14 @@ type sweep struct {
 	targets []*target // in their order
 	changes int       // how many of the first targets belong to the stages mainChanges and minorChanges
 	cycles  int       // that it has begun
+
+	guilty map[sweptFailure]string // the first request at which each has appeared
+}
+
+// sweptFailure is a failure of the tries of one operation.
+type sweptFailure struct {
+	operation string
+	signature metrics.Signature
 }
 
 // add adds the targets of the sweep, given the record of the survey. It also writes an estimate into that record: the time for the
@@ -64,6 +73,8 @@ func (w *sweep) add(r metrics.Record) {
 			w.changes++
 		}
 	}
+	w.guilty = map[sweptFailure]string{}
+	w.postpone(w.isKnown)
 }
 
 func (w *sweep) canHit(request profile.Request) bool {
@@ -117,6 +128,8 @@ func (w *sweep) prioritize(remaining time.Duration) {
 		switch {
 		case isAbsent[t.aim] && t.tries == 0:
 			t.priority = inDepth
+		case t.isPostponed:
+			t.priority = early
 		case hasTime && hasCycles:
 			t.priority = swept
 		default:
@@ -153,12 +166,30 @@ func (w *sweep) untried(name string) *target {
 	return w.targets[i]
 }
 
-// postpone moves the other outcomes at the request of a failed try to the end. They would mostly show the same failure, and each would
-// cost a cluster.
-func (w *sweep) postpone(failed *target) {
+// learn postpones the tries that would mostly repeat the failure of a try: the other outcomes at its request. If the same failure has
+// come at another request of its operation, the bug is one of the whole operation, and all its tries wait.
+func (w *sweep) learn(failed *target, failures []metrics.Symptom) {
+	isOfOperation := false
+	for _, s := range failures {
+		f := sweptFailure{failed.aim.operation, s.Signature}
+		w.guilty[f] = cmp.Or(w.guilty[f], failed.aim.request)
+		isOfOperation = isOfOperation || w.guilty[f] != failed.aim.request
+	}
+	w.postpone(func(aim sweepAim) bool {
+		return aim.request == failed.aim.request || isOfOperation && aim.operation == failed.aim.operation
+	})
+}
+
+// postpone moves some tries to the end, and out of the head start. Each failure costs a wait and a cluster.
+func (w *sweep) postpone(mayRepeat func(sweepAim) bool) {
 	for _, t := range w.targets {
-		if t.aim.request == failed.aim.request {
+		if mayRepeat(t.aim) {
 			t.leaf().lot += float64(len(w.targets))
+			t.isPostponed = true
 		}
 	}
+}
+
+func (w *sweep) isKnown(aim sweepAim) bool {
+	return slices.ContainsFunc(w.Known, func(k metrics.KnownFailure) bool { return k.AcceptsAnyFaultAt(aim.operation, aim.request) })
 }

@@ -133,6 +133,28 @@ func TestFailedRequestWaitsForTheOthers(t *testing.T) {
 	}
 }
 
+func TestFailedOperationWaitsForTheOthers(t *testing.T) {
+	c := shop()
+	c.failsAt = "(node=web" // each request of "order"
+	c.usual.Requests[0].From = "worker"
+	c.survey.Operations[0].Requests[0].From = "worker"
+	c.survey.Operations[1].Requests = c.survey.Operations[1].Requests[1:]
+	c.run(t, shopConfig(t, 1), 6)
+	before, _, isTried := strings.Cut(strings.Join(c.tried, "\n"), "SELECT FROM stock")
+	if !isTried || strings.Count(before, "INSERT INTO orders")+strings.Count(before, "UPDATE stock") != 2 {
+		t.Errorf("one bug keeps the other operations waiting:\n%s", strings.Join(c.tried, "\n"))
+	}
+}
+
+func TestKnownRequestIsLeftOutOfTheHeadStart(t *testing.T) {
+	config := shopConfig(t, 1)
+	config.Known = []metrics.KnownFailure{{Signature: "invariant: once", Scope: metrics.Scope{Request: "web → db: UPDATE stock"}}}
+	swept := strings.Join(shop().run(t, config, 1).swept(t), "\n")
+	if strings.Contains(swept, "UPDATE stock") || !strings.Contains(swept, "SELECT FROM stock") {
+		t.Errorf("the sweep begins with:\n%s", swept)
+	}
+}
+
 func TestAbsentRequestCostsTwoWaits(t *testing.T) {
 	c := shop()
 	c.absent = "POST /messages"
