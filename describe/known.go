@@ -101,8 +101,8 @@ func (k knownFailure) check(m *mistakes, path string) {
 	if !slices.Contains([]string{"", "intact", "power_cut", "faulty"}, k.Disk) {
 		m.add(path+".disk", "%q must be intact, power_cut or faulty", k.Disk)
 	}
-	if !slices.Contains([]string{"", "newest", "old"}, k.Writes) {
-		m.add(path+".writes", "%q must be newest or old", k.Writes)
+	if !slices.Contains([]string{"", "newest", "old", "surplus"}, k.Writes) {
+		m.add(path+".writes", "%q must be newest, old or surplus", k.Writes)
 	}
 	if k.Request == "*" && k.Operation == "" {
 		m.add(path+".request", `"*" stands for all requests of one operation: add the key operation`)

@@ -3,6 +3,7 @@ package describe
 import (
 	"cmp"
 	"encoding/json"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -106,13 +107,36 @@ func newLedger(invariants map[string]invariantRequest) *ledger {
 	l := &ledger{byID: map[[3]string]*ledgerEntry{}, unfinished: map[application.Call]*progress{}}
 	for _, i := range invariants {
 		l.isUsed = l.isUsed || usesLists(i.Condition()) || i.each != ""
-		l.keepsBodies = l.keepsBodies || strings.Contains(i.Condition(), "body")
+		l.keepsBodies = l.keepsBodies || mayReadBodies(i.Condition())
 	}
 	return l
 }
 
 func usesLists(condition string) bool {
 	return slices.ContainsFunc(request.Lists(), func(name string) bool { return strings.Contains(condition, name) })
+}
+
+// withoutBodies matches the usual ways to read a part of the entries that has no body. After a pipe, the next bracket must follow at
+// once, because anything up to it gets the whole entry.
+func withoutBodies() *regexp.Regexp {
+	const (
+		list  = `\$(acked|unknown|refused)`
+		field = `\.(name|key|values?|request|response)\b[\w.]*`
+		named = `select\(\.name == "\w+"\)`
+	)
+	forms := []string{
+		`\$operation` + field,
+		list + `\[\]` + field,
+		list + `\[\]( \| ` + named + `)? \| ` + field + `[\])]`,
+		list + `( \| map\(` + named + `\))? \| (length|map\(` + field + `\))\)`,
+	}
+	return regexp.MustCompile(strings.Join(forms, "|"))
+}
+
+// mayReadBodies errs on the side of yes, which only costs memory.
+func mayReadBodies(condition string) bool {
+	rest := withoutBodies().ReplaceAllString(condition, "")
+	return usesLists(rest) || strings.Contains(rest, request.OperationVariable)
 }
 
 // begin precedes each attempt.

@@ -160,6 +160,9 @@ func TestReadBackTellsWhyItFails(t *testing.T) {
 		{".paid == 50", `{"id": 7, "paid": 100}`, 200, history.Missing{Surplus: 1}},
 		{".paid == 50", `{"id": 7, "paid": 0}`, 200, history.Missing{}},
 		{"(.mails | length) == 1", `{"mails": [{}, {}]}`, 200, history.Missing{Surplus: 1}},
+		{".charges == 1 and .total == 5", `{"charges": 2, "total": 10}`, 200, history.Missing{Surplus: 1}},
+		{".charges <= 1", `{"charges": 2}`, 200, history.Missing{Surplus: 1}},
+		{".stock < 10", `{"stock": 10}`, 200, history.Missing{}},
 		{".waiting == 0", `{"waiting": 2}`, 200, history.Missing{}},
 		{". == 1", "2", 404, history.Missing{}},
 		{". == 1", "2", 403, history.Missing{Refused: 1}},
@@ -180,10 +183,17 @@ func TestReadBackTellsWhyItFails(t *testing.T) {
 	}
 }
 
-func TestLargeBodyIsKeptOnlyForAnInvariantThatNamesIt(t *testing.T) {
+func TestLargeBodyIsKeptOnlyIfAnInvariantMayReadIt(t *testing.T) {
 	t.Parallel()
 	const size = 20_000
-	for condition, isKept := range map[string]bool{"$acked | length == 1": false, "$acked[0].body | length == 20000": true} {
+	for condition, isKept := range map[string]bool{
+		`($acked | length) == 1`:                                         false,
+		`[$acked[].key] == ["a"]`:                                        false,
+		`[$acked[] | select(.name == "upload") | .key] == ["a"]`:         false,
+		`$acked[0].body | length == 20000`:                               true,
+		`[$acked[] | .key + tojson] | add | contains("xxxx")`:            true,
+		`[$acked[].key] == ["a"] and ($acked | tojson | length > 20000)`: true,
+	} {
 		app := openApp(t, "operations: {upload: {request: PUT /, body: "+strings.Repeat("x", size)+"}}\n"+
 			"invariants: {kept: {request: GET /, result: '"+condition+"'}}", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "{}") })
 		data := app.perform(0, "upload", "a").Data

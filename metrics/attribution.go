@@ -108,7 +108,7 @@ func attributed(r Record, s Symptom) Symptom {
 	s.IsUnlinked = s.IsUnlinked || smallest.IsUnlinked
 	if smallest.Interruption != nil {
 		s.Disk = smallest.Disk
-		s.Writes = ""
+		s.dropAge()
 		s.Candidates = nil
 	}
 	s.Title = smallest.Title

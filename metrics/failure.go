@@ -214,7 +214,9 @@ func (s Scope) clarity() int {
 
 // standsFor reports whether two keys are equal, except that the first has a more exact scope.
 func (k failureKey) standsFor(other failureKey) bool {
-	other.scope.Writes = cmp.Or(other.scope.Writes, k.scope.Writes)
+	if k.scope.Writes != SurplusWrites {
+		other.scope.Writes = cmp.Or(other.scope.Writes, k.scope.Writes)
+	}
 	other.scope.Role = cmp.Or(other.scope.Role, k.scope.Role)
 	if other.scope.Request != "" {
 		other.scope.Operation = cmp.Or(other.scope.Operation, k.scope.Operation)

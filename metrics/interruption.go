@@ -76,7 +76,7 @@ func (s Symptom) interruptedBy(i Interruption) Symptom {
 	s.Awaited = nil
 	s.Role = ""
 	s.PowerCut = nil
-	s.Writes = ""
+	s.dropAge()
 	if s.Disk != "" {
 		s.Disk = IntactDisk
 	}

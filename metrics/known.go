@@ -60,6 +60,11 @@ func (k KnownFailure) AcceptsAnyFaultAt(operation, request string) bool {
 	return len(k.Faults) == 0 && k.Request != "" && k.covers(Scope{Operation: operation, Request: request})
 }
 
+// hidesLoss reports whether the entry is one for a surplus, and the failure is none.
+func (k KnownFailure) hidesLoss(s Scope) bool {
+	return k.Writes == SurplusWrites && s.Writes != SurplusWrites
+}
+
 // covers is Overlaps, except that an entry for all requests of an operation takes no request of an unknown one.
 func (k KnownFailure) covers(s Scope) bool {
 	needsOperation := k.Request == anyRequest && s.Request != ""
@@ -95,6 +100,9 @@ func (k KnownFailure) mayMatch(r Record, s Symptom) bool {
 	wasTakenForLoss := s.Stall != nil && slices.Contains(disksOf(before), k.Disk) // an entry may describe undone work as a loss
 	if slices.Contains(disksOf(suspects), k.Disk) || wasTakenForLoss {
 		s.Disk = k.Disk
+	}
+	if s.Writes == SurplusWrites && k.Writes != "" { // or a surplus
+		s.Writes = k.Writes
 	}
 	switch {
 	case !k.Names(s):
@@ -139,7 +147,7 @@ func (k KnownFailure) namesFault(w history.FaultWindow, roles history.Roles) boo
 // Names reports whether the entry has the signature and the scope of a symptom, whatever its faults.
 func (k KnownFailure) Names(s Symptom) bool {
 	hasAlias := s.Former != "" && k.Operation == "" && k.Signature.Matches(s.Former)
-	return (k.Signature.Matches(s.Signature) || hasAlias) && k.covers(s.Scope)
+	return (k.Signature.Matches(s.Signature) || hasAlias) && k.covers(s.Scope) && !k.hidesLoss(s.Scope)
 }
 
 // namesLastRound reports whether the entry has a fault of the round in which a symptom appeared. Earlier rounds have settled without

@@ -114,8 +114,9 @@ func (p proposal) replaces(other proposal) bool {
 	if p.Request != "" && len(p.Faults) == 0 && len(other.Faults) > 0 { // only the other one accepts operations without a link
 		return false
 	}
+	hasScope := p.covers(other.Scope) && !p.hidesLoss(other.Scope)
 	hasRole := p.Role == "" || p.Role == other.Role || other.isGuess
-	return p.Signature == other.Signature && p.covers(other.Scope) && includes(other.kinds, p.Faults) && isAsBroad && hasRole
+	return p.Signature == other.Signature && hasScope && includes(other.kinds, p.Faults) && isAsBroad && hasRole
 }
 
 // The numbers of requests with one failure that make it a bug of their whole link or operation.

@@ -95,6 +95,23 @@ func TestSurplusIsNoLoss(t *testing.T) {
 	diff(t, "surplus: the one write that was acknowledged at 3.100; the first response was 2", s.Loss.String())
 }
 
+func TestEntryForASurplusAcceptsNoLoss(t *testing.T) {
+	t.Parallel()
+	doubled := readingBack(history.Missing{Surplus: 1}, "2", false)
+	entries := onlyProblem(t, doubled).Entries
+	diff(t, 1, len(metrics.MatchKnown(entries, doubled)))
+	diff(t, 0, len(metrics.MatchKnown(entries, readingBack(history.Missing{}, "0", false))))
+
+	released := metrics.KnownFailure{Signature: "invariant: once", Faults: []string{"drop_acks"}, Scope: metrics.Scope{Writes: metrics.NewestWrites}}
+	diff(t, 1, len(metrics.MatchKnown([]metrics.KnownFailure{released}, doubled)))
+}
+
+func TestServerErrorsShowNoLoss(t *testing.T) {
+	t.Parallel()
+	s := readingBack(history.Missing{Unanswered: 1}, "status 503", false).Failures()[0]
+	diff(t, true, s.Loss == nil && s.Stall == nil)
+}
+
 func TestOutageExplainsRefusedReadBacks(t *testing.T) {
 	t.Parallel()
 	refused := readingBack(history.Missing{Refused: 1}, "status 403: no", true).Failures()

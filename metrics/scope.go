@@ -5,7 +5,7 @@ import "strings"
 // Scope tells apart the failures that share a Signature. An empty field is unknown, or stands for any value.
 type Scope struct {
 	Disk      string `json:"disk,omitempty"`      // of a loss: intact, power_cut or faulty
-	Writes    string `json:"writes,omitempty"`    // of a loss: newest or old
+	Writes    string `json:"writes,omitempty"`    // of a loss: newest or old; surplus if none is lost
 	Operation string `json:"operation,omitempty"` // of an outage: a name, or all; of an invariant: the one that has sent Request
 	Request   string `json:"request,omitempty"`   // to which it has been traced, as in Interruption
 	Role      string `json:"role,omitempty"`      // whose processes or disks its faults have hit, if it has no request
@@ -18,6 +18,7 @@ const (
 	FaultyDisk    = "faulty"
 	NewestWrites  = "newest"
 	OldWrites     = "old"
+	SurplusWrites = "surplus"
 	AllOperations = "all"
 )
 
@@ -27,6 +28,13 @@ func (s Scope) Overlaps(other Scope) bool {
 	isAtSameRequest := s.Request == "" || other.Request == "" || isSameRequest(s.Request, other.Request)
 	return agree(s.Disk, other.Disk) && agree(s.Writes, other.Writes) && agree(s.Operation, other.Operation) &&
 		isAtSameRequest && agree(s.Role, other.Role)
+}
+
+// dropAge forgets which writes are lost, because a request explains that. A surplus is another bug than a loss, so it stays.
+func (s *Scope) dropAge() {
+	if s.Writes != SurplusWrites {
+		s.Writes = ""
+	}
 }
 
 // Heading returns the title of a failure with the words that set its scope apart from the usual one.

@@ -53,8 +53,9 @@ func narrowLoss(m *model.Model, s *Symptom, deciding []Finding) {
 }
 
 func describeBrokenReadBack(m *model.Model, s *Symptom, v history.Invariant) {
-	if loss := model.LossOfOperations(m, v); len(loss.Lost) > 0 {
-		if broken, _ := v.Violation(); broken.Missing.Surplus > 0 {
+	broken, held := v.Violation()
+	if loss := model.LossOfOperations(m, v); len(loss.Lost) > 0 && v.MissesData(*broken) {
+		if broken.Missing.Surplus > 0 {
 			describeSurplus(m, s, loss, *broken)
 		} else if stall := stallOf(m, v, loss); stall != nil {
 			s.Disk = IntactDisk
@@ -65,7 +66,7 @@ func describeBrokenReadBack(m *model.Model, s *Symptom, v history.Invariant) {
 		}
 		return
 	}
-	if broken, held := v.Violation(); broken != nil {
+	if broken != nil {
 		suspect(m, s, faultsSince(m, cmp.Or(held, &history.Evaluation{}).Began, broken.Ended))
 	}
 }
@@ -78,7 +79,7 @@ func describeSurplus(m *model.Model, s *Symptom, loss model.Loss, broken history
 	if broken.Missing.Surplus == broken.Missing.Count {
 		s.Loss.Surplus = "surplus"
 		s.Loss.Operations = nil
-		s.Writes = ""
+		s.Writes = SurplusWrites
 	}
 }
 

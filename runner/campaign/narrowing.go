@@ -19,14 +19,26 @@ import (
 // requestFacts records, for one signature with any message, which requests have caused the failure and which have passed.
 type requestFacts struct {
 	guilty   []metrics.Interruption
-	passed   map[reproducer.Try]bool    // without their operations and durations
-	controls map[string]bool            // whether each of metrics.Controls has passed
-	cases    map[string]reproducer.Case // by guilty request, if a trial has found it
+	passed   map[reproducer.Try]bool           // without their operations and durations
+	controls map[string]bool                   // whether each of metrics.Controls has passed
+	cases    map[guiltyRequest]reproducer.Case // if a trial has found it
+}
+
+// guiltyRequest is a request of an operation. The operation is "" if the trial has run any.
+type guiltyRequest struct{ operation, request string }
+
+// caseAt returns the case of a trial that has failed at an interruption. That of another operation may show another bug.
+func (f *requestFacts) caseAt(i *metrics.Interruption) (c reproducer.Case, isOfTrial bool) {
+	if c, isOfTrial = f.cases[guiltyRequest{i.Operation, i.Request}]; !isOfTrial {
+		c, isOfTrial = f.cases[guiltyRequest{"", i.Request}]
+	}
+	return c, isOfTrial
 }
 
 // newRequestFacts restores the facts that a resumed campaign has stored.
 func newRequestFacts(stored metrics.Narrowing) *requestFacts {
-	f := &requestFacts{guilty: stored.Guilty, passed: map[reproducer.Try]bool{}, controls: map[string]bool{}, cases: map[string]reproducer.Case{}}
+	f := &requestFacts{guilty: stored.Guilty, passed: map[reproducer.Try]bool{}, controls: map[string]bool{}}
+	f.cases = map[guiltyRequest]reproducer.Case{}
 	for _, request := range stored.Harmless {
 		for _, outcome := range reproducer.LossOutcomes() {
 			f.passed[reproducer.Try{Request: request, Outcome: outcome}] = true
@@ -167,7 +179,7 @@ func (n *narrower) try(tries []reproducer.Try, operation string) (hasLearned boo
 			case !hasFailed || r.FaultWindows[i].Cleared:
 				n.passed[t] = true // also if it has not come: then its operation does not send it
 			case n.isGuilty(t.Request):
-				n.cases[t.Request] = chain.Keeping(func(position int) bool { return position == i })
+				n.cases[guiltyRequest{operation, t.Request}] = chain.Keeping(func(position int) bool { return position == i })
 			}
 		}
 	}
@@ -240,9 +252,10 @@ func (r *reducer) needsNarrowing(record metrics.Record, s metrics.Symptom) bool 
 	return !metrics.IsKnown(record, s) && mayBeAtRequest
 }
 
+// entriesForRequests returns all that have the signature of a symptom, because a narrowing holds for all its scopes.
 func (r *reducer) entriesForRequests(s metrics.Symptom) []metrics.KnownFailure {
 	return slices.DeleteFunc(slices.Clone(r.plan.Known), func(k metrics.KnownFailure) bool {
-		return k.Request == "" || !k.Names(metrics.Symptom{Signature: s.Signature, Former: s.Former})
+		return k.Request == "" || !k.Names(metrics.Symptom{Signature: s.Signature, Former: s.Former, Scope: k.Scope})
 	})
 }
 

@@ -123,7 +123,7 @@ func (r *reducer) needsTrials(o *occurrence) bool {
 	case len(o.entries) > 0:
 		return true
 	case o.isNarrowed(): // unless a trial has found its request, a cycle of the campaign shows it better
-		_, isOfTrial := r.factsOf(s.Signature).cases[s.Interruption.Request]
+		_, isOfTrial := r.factsOf(s.Signature).caseAt(s.Interruption)
 		return isOfTrial
 	}
 	hasUnsynced := slices.ContainsFunc(o.record.Symptoms, func(s metrics.Symptom) bool { return s.PowerCut != nil })
@@ -183,7 +183,7 @@ func (j *reduction) diagnose(o *occurrence) (*diagnoser, error) {
 		d.testKnown(o.entries, func(k metrics.KnownFailure) bool { return j.appeared[fmt.Sprint(k)] })
 	}
 	if o.isNarrowed() {
-		if found, isOfTrial := j.factsOf(o.symptom.Signature).cases[o.symptom.Interruption.Request]; isOfTrial {
+		if found, isOfTrial := j.factsOf(o.symptom.Signature).caseAt(o.symptom.Interruption); isOfTrial {
 			d.suspected = found
 			d.isNarrowed = true
 		}

@@ -14,11 +14,11 @@ import (
 func Find(r metrics.Record, signature metrics.Signature, scope metrics.Scope) (metrics.Symptom, bool) {
 	failures := r.Failures()
 	sameRequest := slices.DeleteFunc(slices.Clone(failures), func(s metrics.Symptom) bool {
-		return !s.Overlaps(metrics.Scope{Request: scope.Request, Operation: scope.Operation})
+		return !s.Overlaps(metrics.Scope{Request: scope.Request})
 	})
 	for _, s := range slices.Concat(sameRequest, failures) {
 		hasSignature := s.Signature.Matches(signature) || slices.ContainsFunc(s.Aliases(), signature.Matches)
-		if hasSignature && includes(s, scope) {
+		if hasSignature && includes(s.Scope, scope) {
 			return s, true
 		}
 	}
@@ -27,14 +27,14 @@ func Find(r metrics.Record, signature metrics.Signature, scope metrics.Scope) (m
 
 // includes reports whether a failure goes at least as far as another one. The schedule decides what happens to the disks, and a repeated
 // fault may take old writes along with the newest.
-func includes(seen metrics.Symptom, wanted metrics.Scope) bool {
+func includes(seen, wanted metrics.Scope) bool {
 	seen.Disk = ""
 	seen.Role = ""
 	seen.Request = ""
-	if seen.Writes == metrics.OldWrites {
+	if seen.Writes == metrics.OldWrites || seen.Writes == metrics.SurplusWrites { // a reproducer may call a surplus a loss
 		seen.Writes = ""
 	}
-	if seen.Operation == metrics.AllOperations || seen.Checker != metrics.RecoveryTimeCheck {
+	if seen.Operation == metrics.AllOperations {
 		seen.Operation = ""
 	}
 	return seen.Overlaps(wanted)

@@ -28,6 +28,11 @@ func checkEarlyInvariant(t *testing.T, old, current programs) {
 	run := []string{"run", "--system", "till.yaml", "--writes", "30", "--fault", "after 2s pause(node=shop,for=100ms)"}
 	dir := describeTill(t, description)
 	old.record(t, dir, failed, run...)
+	if entries, _ := json.Marshal(at(storedSummary(t, dir), "failures", 0, "known_entries")); strings.Contains(string(entries), "pause") {
+		// That entry would also accept a bug that needs no fault. So it fails now, and the result prints its replacement.
+		dir = describeTill(t, description+"known: "+string(entries))
+		current.record(t, dir, failed, run...)
+	}
 	checkPrintedEntries(t, current, dir, run)
 
 	// The releases disagree about this entry, and the campaign of each keeps its verdict.

@@ -285,9 +285,9 @@
     - [signature, "required", "signature of the failure"]
     - [faults, "", "kinds that must all have had an effect before the symptom; needed unless the signature has a message of the service"]
     - [disk, "any", "for a loss: `intact`, `power_cut` or `faulty`"]
-    - [writes, "any", "for a loss: `newest` or `old`"]
-    - [operation, "any", "for an outage: the name of the operation, or `all`"]
-    - [request, "any", "the guilty request with its roles, as in `api → db: COMMIT`; it needs no `faults`"]
+    - [writes, "any", "for a loss: `newest`, `old` or `surplus`"]
+    - [operation, "any", "the operation of an outage or of the request; `all` for a total outage"]
+    - [request, "any", "the guilty request with its roles, as in `api → db: COMMIT`, or `*` for all of `operation`; it needs no `faults`"]
     - [role, "any", "for a failure without a request: the role that its faults have hit"]
     - [note, "", "shown with the failure, such as a link to the bug report"]
 
