@@ -144,7 +144,9 @@ func TestPowerCutAsRootFindsTheBugsOfBothDisks(t *testing.T) {
 			}
 			t.Parallel()
 			w := newHabitStore(t, newWorkspace(t, 0), habit)
-			args := []string{"run", "--system", "store.yaml", "--settle-timeout", "1s", "--schedule", "power_cut then power_cut"}
+			const idleCut = "on idle after 200ms power_cut" // under load, the sync of the next write often saves the last rename
+			const schedule = idleCut + " then " + idleCut + " with(burst=8,clients=1)"
+			args := []string{"run", "--system", "store.yaml", "--settle-timeout", "1s", "--schedule", schedule}
 			r := w.run(t, 0, args...)
 			r.wantStatus(t, 1)
 			if disks := repeat.CutOn(r.records(t)[0]); !slices.Equal(disks, []string{disk}) {
