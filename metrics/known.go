@@ -44,7 +44,7 @@ func (k KnownFailure) matches(r Record, s Symptom, entries []KnownFailure) bool 
 func areAllOwn(s Symptom, entries []KnownFailure) bool {
 	return !slices.ContainsFunc(s.Candidates, func(c Candidates) bool {
 		lacksEntry := func(request string) bool {
-			return !slices.ContainsFunc(entries, func(k KnownFailure) bool { return k.Names(s) && k.AcceptsAnyFaultAt(c.operationIn(s), request) })
+			return !slices.ContainsFunc(entries, func(k KnownFailure) bool { return k.Names(s) && k.acceptsAnyFaultAt(c.operationIn(s), request) })
 		}
 		return len(c.Own) == 0 || slices.ContainsFunc(c.Own, lacksEntry)
 	})
@@ -55,8 +55,8 @@ func (c Candidates) operationIn(s Symptom) string {
 	return s.interruptedBy(Interruption{Operation: c.Operation}).Operation
 }
 
-// AcceptsAnyFaultAt reports whether the entry is one for a request of an operation. The operation is "" if it is unknown.
-func (k KnownFailure) AcceptsAnyFaultAt(operation, request string) bool {
+// acceptsAnyFaultAt reports whether the entry is one for a request of an operation. The operation is "" if it is unknown.
+func (k KnownFailure) acceptsAnyFaultAt(operation, request string) bool {
 	return len(k.Faults) == 0 && k.Request != "" && k.covers(Scope{Operation: operation, Request: request})
 }
 
@@ -76,7 +76,7 @@ func (k KnownFailure) mayMatchRequest(r Record, s Symptom) bool {
 	switch {
 	case s.Request == "":
 		return slices.ContainsFunc(s.Candidates, func(c Candidates) bool {
-			return slices.ContainsFunc(c.Requests, func(request string) bool { return k.AcceptsAnyFaultAt(c.operationIn(s), request) })
+			return slices.ContainsFunc(c.Requests, func(request string) bool { return k.acceptsAnyFaultAt(c.operationIn(s), request) })
 		})
 	case len(k.Faults) == 0:
 		return !s.IsUnlinked

@@ -102,7 +102,7 @@ func (p proposal) naming(kinds []string) proposal {
 
 // replaces reports whether an entry makes another one needless. Trials will show that for a chain that has its faults.
 func (p proposal) replaces(other proposal) bool {
-	accepts := func(request string) bool { return p.AcceptsAnyFaultAt("", request) }
+	accepts := func(request string) bool { return p.acceptsAnyFaultAt("", request) }
 	if p.Signature.Matches(other.Signature) && slices.ContainsFunc(other.candidates, accepts) {
 		return true
 	}

@@ -73,8 +73,7 @@ func writeChain(s *service, first *target, avoided avoidance, remaining time.Dur
 	suits := func(t *target) bool {
 		mayMissAgain := t.burst >= s.tuning.HeavyBurst && t.pending > 0 && t.hits == 0 // each miss costs a whole burst
 		fits := s.timeFor(t) <= remaining-c.cycle.plannedTime()
-		isAlike := t.setup == first.setup && t.isPostponed == first.isPostponed
-		return isAlike && !mayMissAgain && !isRejected[t] && fits && !s.table.costsMore(t, first)
+		return t.setup == first.setup && !mayMissAgain && !isRejected[t] && fits && !s.table.costsMore(t, first)
 	}
 	// An activity with a small share gets shorter chains. Otherwise one chain could exceed its share of a short search.
 	limit := scale(s.speed.chainTime(), min(1, cmp.Or(first.activity().share, 1)))

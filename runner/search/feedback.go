@@ -124,7 +124,7 @@ func (g *Generator) Learn(c Cycle, r metrics.Record) (tried []string) {
 		}
 	}
 	if last := reached[len(reached)-1].target; last.aim.request != "" && r.Verdict == metrics.Fail {
-		g.sweep.learn(last, r.Failures())
+		g.sweep.postpone(last, r.Failures())
 	}
 	return tried
 }

@@ -74,7 +74,6 @@ func (w *sweep) add(r metrics.Record) {
 		}
 	}
 	w.guilty = map[sweptFailure]string{}
-	w.postpone(w.isKnown)
 }
 
 func (w *sweep) canHit(request profile.Request) bool {
@@ -128,8 +127,6 @@ func (w *sweep) prioritize(remaining time.Duration) {
 		switch {
 		case isAbsent[t.aim] && t.tries == 0:
 			t.priority = inDepth
-		case t.isPostponed:
-			t.priority = early
 		case hasTime && hasCycles:
 			t.priority = swept
 		default:
@@ -166,30 +163,20 @@ func (w *sweep) untried(name string) *target {
 	return w.targets[i]
 }
 
-// learn postpones the tries that would mostly repeat the failure of a try: the other outcomes at its request. If the same failure has
-// come at another request of its operation, the bug is one of the whole operation, and all its tries wait.
-func (w *sweep) learn(failed *target, failures []metrics.Symptom) {
+// postpone moves the tries to the end that would mostly repeat the failure of a try, each at the cost of a cluster: the other outcomes at
+// its request. If the same failure has come at another request of its operation, all tries of that operation move.
+//
+// They keep their priority, because they may also show another bug.
+func (w *sweep) postpone(failed *target, failures []metrics.Symptom) {
 	isOfOperation := false
 	for _, s := range failures {
 		f := sweptFailure{failed.aim.operation, s.Signature}
 		w.guilty[f] = cmp.Or(w.guilty[f], failed.aim.request)
 		isOfOperation = isOfOperation || w.guilty[f] != failed.aim.request
 	}
-	w.postpone(func(aim sweepAim) bool {
-		return aim.request == failed.aim.request || isOfOperation && aim.operation == failed.aim.operation
-	})
-}
-
-// postpone moves some tries to the end, and out of the head start. Each failure costs a wait and a cluster.
-func (w *sweep) postpone(mayRepeat func(sweepAim) bool) {
 	for _, t := range w.targets {
-		if mayRepeat(t.aim) {
+		if t.aim.request == failed.aim.request || isOfOperation && t.aim.operation == failed.aim.operation {
 			t.leaf().lot += float64(len(w.targets))
-			t.isPostponed = true
 		}
 	}
-}
-
-func (w *sweep) isKnown(aim sweepAim) bool {
-	return slices.ContainsFunc(w.Known, func(k metrics.KnownFailure) bool { return k.AcceptsAnyFaultAt(aim.operation, aim.request) })
 }

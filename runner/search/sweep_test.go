@@ -135,23 +135,27 @@ func TestFailedRequestWaitsForTheOthers(t *testing.T) {
 
 func TestFailedOperationWaitsForTheOthers(t *testing.T) {
 	c := shop()
-	c.failsAt = "(node=web" // each request of "order"
-	c.usual.Requests[0].From = "worker"
-	c.survey.Operations[0].Requests[0].From = "worker"
-	c.survey.Operations[1].Requests = c.survey.Operations[1].Requests[1:]
-	c.run(t, shopConfig(t, 1), 6)
-	before, _, isTried := strings.Cut(strings.Join(c.tried, "\n"), "SELECT FROM stock")
-	if !isTried || strings.Count(before, "INSERT INTO orders")+strings.Count(before, "UPDATE stock") != 2 {
-		t.Errorf("one bug keeps the other operations waiting:\n%s", strings.Join(c.tried, "\n"))
+	c.failsAt = "INSERT INTO part"
+	order := &c.survey.Operations[1]
+	for _, table := range strings.Fields("part_a part_b part_c part_d part_e part_f") {
+		r := profile.Request{From: "web", To: "db", Name: "INSERT INTO " + table, Count: 30}
+		c.usual.Requests = append(c.usual.Requests, r)
+		order.Requests = append(order.Requests, profile.CausedRequest{From: r.From, To: r.To, Name: r.Name, Times: 1})
+	}
+	tried := strings.Join(c.run(t, shopConfig(t, 1), 10).tried, "\n")
+	before, _, isTried := strings.Cut(tried, "SELECT FROM stock")
+	if !isTried || strings.Contains(before, "part_e") {
+		t.Errorf("one bug keeps the other operations waiting:\n%s", tried)
 	}
 }
 
-func TestKnownRequestIsLeftOutOfTheHeadStart(t *testing.T) {
+// Another bug may be at the same requests.
+func TestKnownEntryTakesNothingFromTheSweep(t *testing.T) {
 	config := shopConfig(t, 1)
-	config.Known = []metrics.KnownFailure{{Signature: "invariant: once", Scope: metrics.Scope{Request: "web → db: UPDATE stock"}}}
-	swept := strings.Join(shop().run(t, config, 1).swept(t), "\n")
-	if strings.Contains(swept, "UPDATE stock") || !strings.Contains(swept, "SELECT FROM stock") {
-		t.Errorf("the sweep begins with:\n%s", swept)
+	config.Known = []metrics.KnownFailure{{Signature: "outage: no response", Scope: metrics.Scope{Request: "web → db: *"}}}
+	swept := shop().run(t, config, 1).swept(t)
+	if want := shop().run(t, shopConfig(t, 1), 1).swept(t); len(want) == 0 || !slices.Equal(swept, want) {
+		t.Errorf("the sweep begins with:\n%s", strings.Join(swept, "\n"))
 	}
 }
 

@@ -59,8 +59,6 @@ type target struct {
 	tries   int       // including the pending ones
 	pending int       // tries that are booked, and have no record yet
 	hits    int       // tries whose fault had an effect
-
-	isPostponed bool // by the sweep, because it would mostly repeat a failure
 }
 
 func (t *target) activity() *branch { return t.path[0] }
