@@ -101,7 +101,7 @@ func (k KnownFailure) mayMatch(r Record, s Symptom) bool {
 	if slices.Contains(disksOf(suspects), k.Disk) || wasTakenForLoss {
 		s.Disk = k.Disk
 	}
-	if s.Writes == SurplusWrites && k.Writes != "" { // or a surplus
+	if s.Writes == SurplusWrites && k.Writes != "" { // an entry may describe a surplus as a loss
 		s.Writes = k.Writes
 	}
 	switch {

@@ -15,8 +15,8 @@ const maxAmounts = 12
 
 // HasSurplus reports whether a response that has broken a condition has a multiple of what would be right.
 //
-// A condition does not say what it counts. But if {"charges": 2} breaks it and {"charges": 1} does not, the charge is not lost. So each
-// amount is cut to its half and to one, and then all are. One more must break the condition again: a stock of 10 that should be below
+// A condition does not say what it counts. But if {"charges": 2} breaks it and {"charges": 1} does not, the charge is not lost. So all
+// amounts, and then each alone, are cut to half and to one. One more must break the condition again: a stock of 10 that should be below
 // 10 has lost a sale. Nothing is cut to zero, because a backlog that should be empty is undone work.
 func (r *Request) HasSurplus(ctx context.Context, got Response, call Call) bool {
 	value, err := jq.Decode(got.asJSON())
