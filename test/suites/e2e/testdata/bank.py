@@ -2,6 +2,7 @@
 
 The bugs are words. With credit or debit, that request is repeated under a new token. With note, its error is ignored. With looks, the
 API asks the ledger before it repeats a request. With lockout, it refuses a user after a failed booking.
+A request that times out is sent again as it was, so a busy host triggers no bug. Only "looks" needs that timeout.
 """
 
 import http.client
@@ -13,12 +14,16 @@ tokens = {}
 locked = set()
 
 
-def call(method, path):
+def call(method, path, attempts=10):
     ledger = http.client.HTTPConnection(sys.argv[2], timeout=0.5)
     try:
         ledger.request(method, path)
         response = ledger.getresponse()
         body = response.read()
+    except TimeoutError:
+        if attempts == 1 or "looks" in sys.argv[3]:
+            raise
+        return call(method, path, attempts - 1)
     except http.client.HTTPException as error:
         raise OSError(error) from error
     finally:

@@ -1,4 +1,7 @@
-"""checkout.py shop PROVIDER MODE | provider: a shop that repeats a failed charge, with the same key unless MODE is new-key."""
+"""checkout.py shop PROVIDER MODE | provider: a shop that repeats a failed charge.
+
+With the MODE new-key, it takes a new key after an error. After a timeout it keeps the key, so a busy host does not trigger the bug.
+"""
 
 import http.client
 import json
@@ -10,8 +13,8 @@ charges = {}
 
 
 def charge(order):
+    key = order
     for _ in range(3):
-        key = uuid.uuid4().hex if sys.argv[3] == "new-key" else order
         provider = http.client.HTTPConnection(sys.argv[2], timeout=0.5)
         try:
             provider.request("POST", f"/charges/{order}?token=hunter2", headers={"Key": key})
@@ -19,10 +22,14 @@ def charge(order):
             response.read()
             if response.status == 200:
                 return 200
+        except TimeoutError:
+            continue
         except (OSError, http.client.HTTPException):
             pass
         finally:
             provider.close()
+        if sys.argv[3] == "new-key":
+            key = uuid.uuid4().hex
     return 503
 
 

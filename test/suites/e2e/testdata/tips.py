@@ -5,7 +5,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 
 def has_tips():
-    connection = http.client.HTTPConnection(sys.argv[2], timeout=1)
+    connection = http.client.HTTPConnection(sys.argv[2], timeout=10)
     try:
         connection.request("GET", "/tips")
         return connection.getresponse().status == 200
