@@ -187,6 +187,8 @@ func (r *run) replace(ctx context.Context, ended *try, next int) error {
 	switch {
 	case ended.trial != nil:
 		ended.trial.running--
+	case ended.giveBack != nil && r.results.hasFailed[cycleID{cycle: next - 1}]:
+		ended.giveBack(next, ended.Last)
 	case !ended.SeedLoss && ended.continues(next-1): // after a death, a failure, or a cluster that did not start
 		ended.First = next
 		r.unfinished.submit(ended.Shard)

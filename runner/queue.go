@@ -14,6 +14,8 @@ import (
 type try struct {
 	Shard
 	trial *Trial // gets the results in place of the campaign; nil for cycles of the campaign
+	// giveBack returns the cycles from a number on to their source, after the cluster has ended. If it is nil, they get a new one.
+	giveBack func(first, last int)
 }
 
 // source decides which tries run next. Sources compose, as in pkg/fuzzer/queue of syzkaller. One goroutine uses all of them.
@@ -48,6 +50,16 @@ func (o order) report(facts *metrics.CampaignInfo) {
 	for _, s := range o {
 		s.report(facts)
 	}
+}
+
+// sweeper is a source that may have a sweep.
+type sweeper interface{ isSweeping() bool }
+
+func (o order) isSweeping() bool {
+	return slices.ContainsFunc(o, func(s source) bool {
+		w, hasSweep := s.(sweeper)
+		return hasSweep && w.isSweeping()
+	})
 }
 
 // alternate is a source whose sources take turns.

@@ -247,6 +247,23 @@ func TestTrialsWaitForTheHeadStartOfTheCampaign(t *testing.T) {
 	}
 }
 
+func TestJobWaitsForTheSweep(t *testing.T) {
+	t.Parallel()
+	isSweeping := true
+	hasGoneOn := false
+	jobs := newJobSource(func(run func(*Trial), _ <-chan struct{}) {
+		run(AfterSweep())
+		hasGoneOn = true
+	}, nil, func() bool { return isSweeping })
+	if jobs.next() != nil || hasGoneOn {
+		t.Error("the job has gone on during the sweep")
+	}
+	isSweeping = false
+	if jobs.next() != nil || !hasGoneOn {
+		t.Error("the job has not gone on after the sweep")
+	}
+}
+
 // A job keeps its best case only if it gets to its end.
 func TestInterruptedJobRunsToItsEnd(t *testing.T) {
 	t.Parallel()

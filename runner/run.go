@@ -70,7 +70,7 @@ type run struct {
 	// The sources, in the order of their priority.
 	jobs       alternate
 	unfinished fifo // the cycles that a shard has left to another sandbox
-	campaign   source
+	campaign   order
 	loss       *lossSource // a part of campaign; nil without one
 	jobsFrom   time.Time   // the end of Options.HeadStart
 	lastJob    Job         // of the cycle that has ended the campaign
@@ -124,7 +124,7 @@ func (r *run) submit(job Job) {
 		j, isJob := s.(*jobSource)
 		return isJob && j.resume == nil
 	})
-	r.jobs.order = append(r.jobs.order, newJobSource(job, r.stop))
+	r.jobs.order = append(r.jobs.order, newJobSource(job, r.stop, r.campaign.isSweeping))
 }
 
 // handle takes an event of the campaign's own tries.

@@ -78,7 +78,24 @@ func (s *searchSource) next() *try {
 	if cycles[0].Observes == profile.Operations && mayContinue {
 		s.awaitSequel(&shard, cycles[0])
 	}
-	return &try{Shard: shard}
+	t := &try{Shard: shard}
+	if s.isLocal && s.plan.Cycles == MaxCycles { // otherwise their numbers are needed
+		t.giveBack = s.giveBack
+	}
+	return t
+}
+
+// giveBack lets the generator choose again after a failure. The rest of a failed chain then comes before the cycles that were queued
+// behind it.
+func (s *searchSource) giveBack(first, last int) {
+	for number := first; number <= last; number++ {
+		s.open[number].Cancel()
+		delete(s.open, number)
+	}
+}
+
+func (s *searchSource) isSweeping() bool {
+	return s.generator.IsSweeping() && !s.limit.isOver() && s.number < s.plan.First+s.plan.Cycles
 }
 
 // begin gives some cycles their numbers, and awaits their records.

@@ -26,10 +26,15 @@ type Trial struct {
 	IsDecided func() bool       // reports whether the tally needs no further cycle
 	Handle    func(event.Event) // gets every event, with the nodes' logs of a cycle that did not pass
 
+	awaitsSweep bool // it has no tries, and no other field
+
 	batch   *batch
 	tries   taskSource
 	running int // tries
 }
+
+// AfterSweep returns a trial without cycles. It ends with the sweep of the search, so the later trials of its job do not delay that.
+func AfterSweep() *Trial { return &Trial{awaitsSweep: true} }
 
 // StopReason returns why a shard has ended the trial, or nil.
 func (t *Trial) StopReason() *event.StopReason {
@@ -78,20 +83,28 @@ func (t *Trial) handle(e event.Event) {
 // jobSource has the tries of a Job.
 type jobSource struct {
 	noFeedback
-	stop   <-chan struct{}
-	resume func() (*Trial, bool) // nil once the job has returned
-	trial  *Trial                // nil before the first one, and after the last one
+	stop       <-chan struct{}
+	isSweeping func() bool
+	resume     func() (*Trial, bool) // nil once the job has returned
+	trial      *Trial                // nil before the first one, and after the last one
 }
 
-func newJobSource(job Job, stop <-chan struct{}) *jobSource {
+func newJobSource(job Job, stop <-chan struct{}, isSweeping func() bool) *jobSource {
 	resume, _ := iter.Pull(func(yield func(*Trial) bool) { // the run resumes each job until it has returned
 		job(func(t *Trial) { yield(t) }, stop)
 	})
-	return &jobSource{stop: stop, resume: resume}
+	return &jobSource{stop: stop, isSweeping: isSweeping, resume: resume}
 }
 
 func (s *jobSource) next() *try {
 	for s.trial != nil || s.beginTrial() {
+		if s.trial.awaitsSweep {
+			if s.isSweeping() && !wait.IsClosed(s.stop) {
+				return nil
+			}
+			s.trial = nil
+			continue
+		}
 		if !wait.IsClosed(s.stop) {
 			if t := s.trial.next(); t != nil {
 				return t
@@ -115,7 +128,9 @@ func (s *jobSource) beginTrial() bool {
 		s.resume = nil
 		return false
 	}
-	s.trial.begin(s.stop)
+	if !s.trial.awaitsSweep {
+		s.trial.begin(s.stop)
+	}
 	return true
 }
 

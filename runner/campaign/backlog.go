@@ -56,6 +56,11 @@ func (o *occurrence) isNarrowed() bool {
 	return o.symptom.Interruption != nil && len(o.symptom.Interruption.Steps) == 0
 }
 
+// isUnnamed reports whether trials must show its request, or whether it is known.
+func (o *occurrence) isUnnamed() bool {
+	return o.symptom.Interruption == nil || o.isNarrowed() || len(o.entries) > 0
+}
+
 func (o *occurrence) complexity() []int {
 	cause := o.symptom.Cause
 	return []int{cause.Harshness, len(cause.Faults), len(o.record.FaultWindows), len(o.record.PrecededBy)}

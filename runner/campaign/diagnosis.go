@@ -124,7 +124,7 @@ const killsForRace = 9
 func (d *diagnoser) findCause(isThorough bool) error {
 	isShown := true
 	own := d.symptom
-	isOwnCycle := len(d.suspected.Faults()) <= 1 && own.Cause.Shown && !d.isNarrowed
+	isOwnCycle := d.isOwnCycle()
 	options := d.options()
 	if own.Disk == "" && own.Message == "" {
 		options.Cycles = killsForRace
@@ -161,6 +161,11 @@ func (d *diagnoser) findCause(isThorough bool) error {
 	}
 	d.smallestCause().Mildest = isMildest && isShown
 	return d.storeEvidence(smallest)
+}
+
+// isOwnCycle reports whether the failed cycle itself shows that its only fault is the cause.
+func (d *diagnoser) isOwnCycle() bool {
+	return len(d.suspected.Faults()) <= 1 && d.symptom.Cause.Shown && !d.isNarrowed
 }
 
 // tryEachRole runs a single fault that hits several roles at each of them alone. It reports whether one of these cases has failed, and

@@ -143,6 +143,10 @@ type reduction struct {
 // reduce finds all causes first, because a result needs them more than small numbers. After an error, the failure still gets a
 // reproducer at the end.
 func (j *reduction) reduce(all []*occurrence) {
+	if j.budget > 0 && !slices.ContainsFunc(all, (*occurrence).isUnnamed) {
+		j.confirm(all)
+		j.run(runner.AfterSweep())
+	}
 	var diagnosed []*diagnoser
 	for _, o := range all {
 		o.hasBegun = true
@@ -158,6 +162,25 @@ func (j *reduction) reduce(all []*occurrence) {
 	}
 	for _, d := range diagnosed {
 		j.notifyOf(d.record, j.minimize(d))
+	}
+}
+
+// confirm runs the guilty round of each failure on a new cluster. That is all that its reproducer needs. The diagnosis finds these
+// cycles in j.cycles, even if the search has no time left for it.
+func (j *reduction) confirm(all []*occurrence) {
+	for _, o := range all {
+		o.hasBegun = true
+		j.data.pin(o.record)
+		f, err := newFailure(j.plan, o.record, o.symptom)
+		limit := min(j.causeBudget, causeLimit, time.Until(j.deadline))
+		if err != nil || limit < timeToFail(o.record) { // the diagnosis reports the error
+			continue
+		}
+		d := newDiagnoser(&comparer{j.newTrials(f, limit), o.symptom, j.cycles}, o.record)
+		if !d.isOwnCycle() {
+			_, _, _ = minimize.Isolate(d.suspected, d.options())
+			j.causeBudget -= time.Since(d.began)
+		}
 	}
 }
 

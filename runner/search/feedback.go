@@ -24,6 +24,8 @@ type booking struct {
 	estimate time.Duration // on the clock
 	planned  time.Duration // the estimate, less the part that the last try of its branch did not need
 	cost     time.Duration // charged to the target
+
+	hasHeadStart bool // of the sweep
 }
 
 // book counts a move as a pending try, and charges its estimated time, divided by share, to its target. The nth try of a target costs
@@ -41,7 +43,7 @@ func book(m *move, share time.Duration) booking {
 	}
 	work /= share
 	wait /= share
-	b := booking{target: t, estimate: work + wait}
+	b := booking{target: t, estimate: work + wait, hasHeadStart: t.priority == swept}
 	b.cost = b.estimate
 	if m.Elastic {
 		b.cost = work + scale(wait, m.tuning.WaitCost)
@@ -84,7 +86,7 @@ func scale(d time.Duration, factor float64) time.Duration { return time.Duration
 //
 // It adds the targets that the record's profile reveals. It then cancels the bookings of the cycle, and charges again each move that
 // the cycle has reached, scaled by the measured time. A miss costs Tuning.WasteFactor times as much, and so does each move of a cycle
-// that has only repeated a failure.
+// that has only repeated a failure. The wait for a failure costs nothing during the head start of the sweep, or two bugs would end that.
 func (g *Generator) Learn(c Cycle, r metrics.Record) (tried []string) {
 	g.observe(r, c.load, c.Observes == profile.Operations)
 	g.outages.addBacklog(c.moves[0].target, r)
@@ -109,7 +111,11 @@ func (g *Generator) Learn(c Cycle, r metrics.Record) (tried []string) {
 			hasHit = false
 		}
 		cost := scale(b.cost, slowdown)
-		if isRepeat || !hasHit {
+		switch {
+		case b.hasHeadStart && r.Verdict == metrics.Fail:
+			g.sweep.waited += max(0, cost-b.cost)
+			cost = min(cost, b.cost)
+		case isRepeat || !hasHit:
 			cost = scale(cost, g.tuning.WasteFactor)
 		}
 		t.charge(cost)
@@ -124,7 +130,7 @@ func (g *Generator) Learn(c Cycle, r metrics.Record) (tried []string) {
 		}
 	}
 	if last := reached[len(reached)-1].target; last.aim.request != "" && r.Verdict == metrics.Fail {
-		g.sweep.postpone(last, r.Failures())
+		g.sweep.postpone(last, r)
 	}
 	return tried
 }

@@ -38,6 +38,7 @@ type sweep struct {
 	changes int       // how many of the first targets belong to the stages mainChanges and minorChanges
 	cycles  int       // that it has begun
 
+	waited time.Duration           // for the failures of its head start, which no target is charged for
 	guilty map[sweptFailure]string // the first request at which each has appeared
 }
 
@@ -114,20 +115,22 @@ func (w *sweep) list(seen *profile.Profile) (tries []sweepTry) {
 // cycle begins. After its head start, the rest of a large sweep shares the time with the other activities.
 //
 // The head start ends when the sweep has used that much time on all clusters together, so several clusters reach other faults early.
-// The targets at changes keep their priority until that much time has also passed on the clock. A chain that fails returns its
-// remaining targets to the table, and other clusters may have spent the head start on reads meanwhile.
+// Until that much time has also passed on the clock, the waits that prove a failure do not count, and the targets at changes keep their
+// priority in any case. A chain that fails returns its remaining targets to the table, and other clusters may have spent the head start
+// on reads meanwhile.
 func (w *sweep) prioritize(remaining time.Duration) {
 	headStart := min(w.For/headStartShare, maxHeadStart)
 	hasCycles := w.Cycles == 0 || w.cycles < max(1, w.Cycles/(2*headStartShare))
 	isEarly := w.For-remaining < headStart || w.cycles == 0
 	isAbsent := w.absentRequests()
 	for i, t := range w.targets {
-		isEarlyChange := isEarly && i < w.changes
-		hasTime := isEarlyChange || t.activity().spent < headStart
+		spent := t.activity().spent
+		hasEarlyTime := i < w.changes || spent < headStart
+		hasTime := isEarly && hasEarlyTime || spent+w.waited < headStart
 		switch {
 		case isAbsent[t.aim] && t.tries == 0:
 			t.priority = inDepth
-		case hasTime && hasCycles:
+		case hasTime && hasCycles && !t.isAtFailure:
 			t.priority = swept
 		default:
 			t.priority = everyday
@@ -166,10 +169,11 @@ func (w *sweep) untried(name string) *target {
 // postpone moves the tries to the end that would mostly repeat the failure of a try, each at the cost of a cluster: the other outcomes at
 // its request. If the same failure has come at another request of its operation, all tries of that operation move.
 //
-// They keep their priority, because they may also show another bug.
-func (w *sweep) postpone(failed *target, failures []metrics.Symptom) {
+// The other outcomes of a new failure also lose the head start, because the campaign fails anyway. Those of a known failure keep it: a
+// second bug at the same request must still end the pass.
+func (w *sweep) postpone(failed *target, r metrics.Record) {
 	isOfOperation := false
-	for _, s := range failures {
+	for _, s := range r.Failures() {
 		f := sweptFailure{failed.aim.operation, s.Signature}
 		w.guilty[f] = cmp.Or(w.guilty[f], failed.aim.request)
 		isOfOperation = isOfOperation || w.guilty[f] != failed.aim.request
@@ -178,5 +182,16 @@ func (w *sweep) postpone(failed *target, failures []metrics.Symptom) {
 		if t.aim.request == failed.aim.request || isOfOperation && t.aim.operation == failed.aim.operation {
 			t.leaf().lot += float64(len(w.targets))
 		}
+		if t.aim.request == failed.aim.request && t.aim.operation == failed.aim.operation {
+			t.isAtFailure = t.isAtFailure || !metrics.HasOnlyKnownFailures(r)
+		}
 	}
+}
+
+// IsSweeping reports whether the sweep has tries left, apart from those at requests that are absent or have failed already.
+func (g *Generator) IsSweeping() bool {
+	return slices.ContainsFunc(g.sweep.targets, func(t *target) bool {
+		isOpen := t.pending > 0 || t.urgency() > inDepth
+		return isOpen && !t.isAtFailure
+	})
 }

@@ -149,6 +149,38 @@ func TestFailedOperationWaitsForTheOthers(t *testing.T) {
 	}
 }
 
+func TestWaitsForFailuresLeaveTheSweepItsHeadStart(t *testing.T) {
+	c := shop()
+	c.failsAt = "INSERT INTO orders"
+	c.slowAt = c.failsAt
+	config := shopConfig(t, 1)
+	g := search.New(config)
+	for range 4 {
+		c.runCycles(t, config, g, g.Next(config.For, 1))
+	}
+	before, _, hasReads := strings.Cut(c.text(), `request="SELECT FROM stock"`)
+	if !hasReads || strings.Contains(before, "power_cut") {
+		t.Errorf("a failure has ended the head start:\n%s", c.text())
+	}
+}
+
+func TestSweepEndsWithoutTheOtherOutcomesOfAFailure(t *testing.T) {
+	c := shop()
+	c.failsAt = "INSERT INTO orders"
+	config := shopConfig(t, 1)
+	g := search.New(config)
+	c.runCycles(t, config, g, g.Next(config.For, 1))
+	for range 20 {
+		if g.IsSweeping() {
+			c.runCycles(t, config, g, g.Next(config.For, 1))
+		}
+	}
+	tried := strings.Join(c.tried, "\n")
+	if g.IsSweeping() || strings.Count(tried, c.failsAt) != 1 || !strings.Contains(tried, "SELECT FROM stock") {
+		t.Errorf("the sweep has tried:\n%s", tried)
+	}
+}
+
 // Another bug may be at the same requests.
 func TestKnownEntryTakesNothingFromTheSweep(t *testing.T) {
 	config := shopConfig(t, 1)

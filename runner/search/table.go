@@ -36,6 +36,7 @@ type setup struct {
 	observes       profile.Subject
 	isAlone        bool // the cycle has one move
 	isSolo         bool // one operation runs at a time
+	isAtFailure    bool // another outcome at its request has failed the campaign, so it would probably end its chain
 	hasLargeValues bool
 	ownsCluster    bool // the cluster has one cycle
 }
