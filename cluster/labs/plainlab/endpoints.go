@@ -124,16 +124,17 @@ func preferredSlots() []int {
 	return all
 }
 
-func claimEndpoints(ctx context.Context, claims *claim.Set, service system.Kind, nodes int) ([]endpoint, error) {
+// claimEndpoints gives each node two different slots: its own, and one for its relay.
+func claimEndpoints(ctx context.Context, claims *claim.Set, service system.Kind, nodes int) (ofNodes, ofRelays []endpoint, _ error) {
 	listeners := procs.TCPListeners()
 	var claimed []endpoint
 	for _, slot := range preferredSlots() {
-		if len(claimed) == nodes {
-			return claimed, nil
+		if len(claimed) == 2*nodes {
+			return claimed[:nodes:nodes], claimed[nodes:], nil
 		}
-		binding, err := bindingOf(service, len(claimed))
+		binding, err := bindingOf(service, len(claimed)%nodes)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		e := endpoint{binding, slot}
 		if slices.ContainsFunc(listeners, e.isInSlot) {
@@ -143,7 +144,7 @@ func claimEndpoints(ctx context.Context, claims *claim.Set, service system.Kind,
 			claimed = append(claimed, e)
 		}
 	}
-	return nil, errors.New("no loopback ports are free: run fewer cycles at a time")
+	return nil, nil, errors.New("no loopback ports are free: run fewer cycles at a time")
 }
 
 func bindingOf(service system.Kind, node int) (system.Binding, error) {

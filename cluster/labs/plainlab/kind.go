@@ -43,7 +43,7 @@ func check(ctx context.Context, service system.Kind, nodes int) error {
 	}
 	var claims claim.Set
 	defer claims.Release()
-	endpoints, err := claimEndpoints(ctx, &claims, service, nodes)
+	endpoints, _, err := claimEndpoints(ctx, &claims, service, nodes)
 	if err == nil {
 		err = newGuard(endpoints, procs.NewFamily()).CheckPorts()
 	}

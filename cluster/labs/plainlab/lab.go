@@ -53,11 +53,7 @@ func open(ctx context.Context, service system.Kind, nodes int) (lab.Lab, error) 
 		return nil, fmt.Errorf("open the plain lab: inherit orphans: %w", err)
 	}
 	l := &plainLab{private: map[int]*privateServer{}}
-	endpoints, err := claimEndpoints(ctx, &l.claims, service, nodes)
-	var ofRelays []endpoint
-	if err == nil {
-		ofRelays, err = claimEndpoints(ctx, &l.claims, service, nodes)
-	}
+	endpoints, ofRelays, err := claimEndpoints(ctx, &l.claims, service, nodes)
 	if err == nil && slices.ContainsFunc(endpoints, endpoint.usesTLS) {
 		l.certificate, err = newCertificate(endpoints)
 	}

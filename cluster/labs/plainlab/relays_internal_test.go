@@ -10,9 +10,22 @@ import (
 	"testing"
 
 	"chaosctl/cluster/system"
+	"chaosctl/internal/linux/claim"
 	"chaosctl/internal/network/relay"
 	"chaosctl/internal/stdlib/each"
 )
+
+// If the relays drew their slots on their own, 100 nodes would share about ten with them.
+func TestRelaysHaveOtherSlotsThanNodes(t *testing.T) {
+	t.Parallel()
+	var claims claim.Set
+	defer claims.Release()
+	nodes, relays, err := claimEndpoints(t.Context(), &claims, system.Kind{}, 100)
+	taken := each.Unique(each.Map(slices.Concat(nodes, relays), func(e endpoint) int { return e.slot }))
+	if err != nil || len(nodes) != 100 || len(taken) != 200 {
+		t.Errorf("%d nodes and their relays have %d slots: %v", len(nodes), len(taken), err)
+	}
+}
 
 // TestRoutes has a node at 127.77.0.2:20010, whose relay is at 127.77.0.5:20040.
 func TestRoutes(t *testing.T) {
