@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"chaosctl/metrics/failure"
 	"chaosctl/metrics/harshness"
 	"chaosctl/metrics/history"
 )
@@ -33,11 +34,8 @@ type Attribution struct {
 
 const unknownDisk = "unknown"
 
-// diskOf returns the state of the disk that the failure needs. Without a Disk, it falls back to the scope.
-func (a Attribution) diskOf(s Scope) string { return cmp.Or(a.Disk, s.Disk) }
-
 func (a Attribution) heading(s Scope, title string) string {
-	s.Disk = a.diskOf(s)
+	s.Disk = cmp.Or(a.Disk, s.Disk)
 	return s.Heading(title)
 }
 
@@ -69,6 +67,8 @@ type Diagnosis struct {
 	Narrowing *Narrowing `json:"narrowing,omitempty"`
 }
 
+func (d Diagnosis) id() failure.ID { return failure.ID{Signature: d.Signature, Scope: d.Scope} }
+
 // isAbout reports whether the diagnosis belongs to a stored symptom. A symptom with candidates may have been traced to a request since
 // it was stored. That changes its scope, so a diagnosis with a request matches it in any scope.
 func (d Diagnosis) isAbout(s Symptom) bool {
@@ -76,14 +76,14 @@ func (d Diagnosis) isAbout(s Symptom) bool {
 		return s.Signature.WithAnyMessage() == d.Signature
 	}
 	mayBeTracedSince := len(s.Candidates) > 0 && d.Request != ""
-	fitsScope := s.Overlaps(d.Scope) || mayBeTracedSince
-	return s.Signature == d.Signature && fitsScope
+	return s.ID().Is(d.id(), failure.Overlapping) || mayBeTracedSince && s.Signature == d.Signature
 }
 
 // diagnosisOf returns the result of the trials for a symptom, or the zero value if none has run.
 func diagnosisOf(r Record, s Symptom) Diagnosis {
+	const changedByTrials = failure.Overlapping | failure.OtherDisk | failure.OtherWrites | failure.OtherRole
 	for _, d := range r.Diagnoses {
-		if d.Narrowing == nil && d.Signature == s.Signature && d.Overlaps(Scope{Operation: s.Operation}) && d.Request == s.Request {
+		if d.Narrowing == nil && d.Request == s.Request && d.id().Is(s.ID(), changedByTrials) {
 			return d
 		}
 	}
@@ -108,7 +108,7 @@ func attributed(r Record, s Symptom) Symptom {
 	s.IsUnlinked = s.IsUnlinked || smallest.IsUnlinked
 	if smallest.Interruption != nil {
 		s.Disk = smallest.Disk
-		s.dropAge()
+		s = s.withoutAge()
 		s.Candidates = nil
 	}
 	s.Title = smallest.Title
@@ -148,9 +148,8 @@ func (s Symptom) lacksLinkToDisk() bool {
 // of one kind, and no earlier cycle has run on the cluster.
 func attributedWithoutTrial(r Record, s Symptom) Symptom {
 	faults := faultsBefore(r, s)
-	s.Cause = Attribution{Points: heldPoints(faults), Harshness: int(harshness.Of(faults...)), Disk: s.Disk}
+	s.Cause = Attribution{Faults: namedKinds(faults), Points: heldPoints(faults), Harshness: int(harshness.Of(faults...)), Disk: s.Disk}
 	for _, w := range faults {
-		s.Cause.Faults = withNew(s.Cause.Faults, KindsIn(w.Fault)...)
 		s.Cause.Names = withNew(s.Cause.Names, nameOf(w.Fault))
 	}
 	// A fault that has shown no effect may still have had one.
@@ -164,7 +163,7 @@ func attributedWithoutTrial(r Record, s Symptom) Symptom {
 	if len(disks) > 1 && s.Disk != "" {
 		s.Cause.Disk = unknownDisk
 	}
-	if !slices.Equal(disks, []string{PowerCutDisk}) || s.lacksLinkToDisk() {
+	if !slices.Equal(disks, []string{failure.PowerCutDisk}) || s.lacksLinkToDisk() {
 		s.PowerCut = nil
 	}
 	return s
@@ -204,7 +203,7 @@ func hintOf(r Record, f Finding) string {
 		if len(d.Cases) > 0 && d.Cases[0].Checker == f.Checker {
 			return d.Hint
 		}
-		if len(d.Cases) > 0 && d.Cases[0].covers(f.Checker) {
+		if len(d.Cases) > 0 && d.Cases[0].Covers(f.Checker) {
 			return ""
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"chaosctl/metrics"
+	"chaosctl/metrics/failure"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/problem"
 )
@@ -14,13 +15,13 @@ import (
 func chainWith(faults string, invariants ...string) metrics.Record {
 	r := cycleWith(faults, invariants...)
 	r.Guarantees["synced"] = metrics.Exercised
-	s := metrics.Symptom{Title: "Lost", Scope: metrics.Scope{Disk: metrics.IntactDisk}}
+	s := metrics.Symptom{Title: "Lost", Scope: metrics.Scope{Disk: failure.IntactDisk}}
 	for i, w := range r.FaultWindows {
 		s.Suspects = append(s.Suspects, i)
 		r.FaultWindows[i].Killed = w.Fault != "pause"
 		if w.Fault == "power_cut" {
 			r.FaultWindows[i].Facts = map[string]int64{history.DisksCut: 1}
-			s.Disk = metrics.PowerCutDisk
+			s.Disk = failure.PowerCutDisk
 			s.PowerCut = &metrics.PowerCut{Unsynced: []history.UnsyncedFile{{File: "journal"}}}
 		}
 	}
@@ -58,8 +59,8 @@ func TestOnlyTheSmallestCaseIsBlamed(t *testing.T) {
 
 func TestEachSuspectNeedsAnEntry(t *testing.T) {
 	t.Parallel()
-	cut := metrics.KnownFailure{Signature: "invariant: kept", Faults: []string{"power_cut"}, Scope: metrics.Scope{Disk: metrics.PowerCutDisk}}
-	kill := metrics.KnownFailure{Signature: cut.Signature, Faults: []string{"kill"}, Scope: metrics.Scope{Disk: metrics.IntactDisk}}
+	cut := metrics.KnownFailure{Signature: "invariant: kept", Faults: []string{"power_cut"}, Scope: metrics.Scope{Disk: failure.PowerCutDisk}}
+	kill := metrics.KnownFailure{Signature: cut.Signature, Faults: []string{"kill"}, Scope: metrics.Scope{Disk: failure.IntactDisk}}
 	isKnown := func(faults string, entries ...metrics.KnownFailure) bool {
 		r := chainWith(faults, "kept")
 		r.Known = metrics.MatchKnown(entries, r)
@@ -116,7 +117,7 @@ func TestExitAtADiskErrorRepeatsTheProblemOfAKill(t *testing.T) {
 	for mild, want := range map[string]int{"kill": 1, "stop": 2} {
 		s := summarizeKnown(metrics.CampaignInfo{}, []metrics.Record{chainWith(mild, "kept")})
 		harsh := s.Failures[0]
-		harsh.Cause = metrics.Attribution{Faults: []string{"disk_full"}, Disk: metrics.FaultyDisk, Harshness: 5, Shown: true, Mildest: true}
+		harsh.Cause = metrics.Attribution{Faults: []string{"disk_full"}, Disk: failure.FaultyDisk, Harshness: 5, Shown: true, Mildest: true}
 		s.Failures = append(s.Failures, harsh)
 		diff(t, want, len(problem.List(s)))
 	}

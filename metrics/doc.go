@@ -4,7 +4,7 @@
 // # How a failure gets its title
 //
 // A failure has a title for people, a [Signature] that identifies it across cycles, a [Scope] that separates failures with one
-// signature, and a cause ([Attribution]) that names its faults. They arise in six steps:
+// signature, and a cause ([Attribution]) that names its faults. Package failure compares the middle two. They arise in six steps:
 //
 //  1. Each checker judges the history of a cycle, and returns a [Finding]. One bug often fails several checkers.
 //  2. [NewRecord] turns the failed findings into one [Symptom] for each failure (symptomsOf). A crash or an outage takes its title and
@@ -19,7 +19,7 @@
 //     failed supplies the final title and the cause (attributed). Without a trial, the title stays, and the cause lists the faults
 //     before the symptom.
 //  6. The summary counts the symptoms with one signature and scope as one [Failure], and known ones apart from new ones. It takes
-//     the title of one example: a cycle that is traced to a request, or else the simplest one (failureCounter). [Failure.Headline] adds
+//     the title of one example: a cycle that is traced to a request, or else the simplest one (ledger). [Failure.Headline] adds
 //     the old writes, the disk or the operation of the scope. The one-screen result joins related failures into a problem, and
 //     derives its title from theirs (package problem).
 //

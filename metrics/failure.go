@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"chaosctl/metrics/excerpt"
+	"chaosctl/metrics/failure"
 	"chaosctl/metrics/harshness"
 	"chaosctl/metrics/history"
 )
@@ -60,10 +61,12 @@ func Excerpt(schedule string, windows []history.FaultWindow, seenMS float64) str
 	return excerpt.Of(schedule, windows, seenMS)
 }
 
+// ID returns its identity.
+func (f Failure) ID() failure.ID { return failure.ID{Signature: f.Signature, Scope: f.Scope} }
+
 type failureKey struct {
-	signature          Signature // of a failure
-	scope              Scope
-	checker, guarantee string // of a milder verdict
+	failure.ID
+	checker, guarantee string // of a milder verdict, which has no ID
 	verdict            Verdict
 	isKnown            bool
 }
@@ -76,44 +79,59 @@ type failureExample struct {
 	complexity []int // compared element by element; the lowest becomes the example of its failure
 }
 
-// failureCounter summarizes the findings that decided the verdicts of cycles, in any order.
-type failureCounter struct {
+// ledger collects the failures of a campaign from its records, in any order. It decides once for each whether it is known, and keeps
+// its count, its example and the entries that would accept it.
+type ledger struct {
 	counts   map[failureKey]int
 	simplest map[failureKey]failureExample
+	known    knownCounter
+	hangs    hangCounter
 }
 
-func (c *failureCounter) add(r Record) {
-	if r.Verdict == Pass {
-		return
+func (l *ledger) add(r Record) {
+	if l.counts == nil {
+		l.counts, l.simplest = map[failureKey]int{}, map[failureKey]failureExample{}
+		l.known.proposals = proposals{}
+		l.hangs = hangCounter{afterSilence: map[Signature]bool{}, firstOther: map[Signature]int{}}
 	}
-	if c.counts == nil {
-		c.counts, c.simplest = map[failureKey]int{}, map[failureKey]failureExample{}
+	// An entry can accept the failure of a command only by its symptom.
+	mayBeAccepted := r.Family != history.Commands || r.Verdict != Fail || len(r.Symptoms) > 0
+	if mayBeAccepted {
+		l.known.add(r)
 	}
 	deciding := decidingFindings(r)
 	failures := r.Failures()
 	for i, s := range failures {
 		entry, isKnown := knownAs(r, s)
-		key := failureKey{signature: s.Signature, scope: s.Scope, verdict: Fail, isKnown: isKnown}
+		key := failureKey{ID: s.ID(), verdict: Fail, isKnown: isKnown}
 		example := newFailureExample(r, findingOf(deciding, s.Checker), s, i)
 		example.Known = isKnown
 		example.Note = entry.Note
 		for _, other := range slices.Delete(slices.Clone(failures), i, i+1) {
 			example.Alongside = append(example.Alongside, other.Signature)
 		}
-		c.counts[key]++
-		c.keepSimplest(key, example)
+		l.counts[key]++
+		l.keepSimplest(key, example)
+		switch {
+		case !mayBeAccepted:
+		case isKnown:
+			l.known.countOf(entry).addNarrower(s)
+		default:
+			l.known.proposals.add(r, s)
+			l.hangs.add(r, s)
+		}
 	}
-	if r.Verdict == Fail {
+	if r.Verdict == Fail || r.Verdict == Pass {
 		return
 	}
 	keyOf := func(f Finding) failureKey {
 		return failureKey{checker: f.Checker, guarantee: f.Guarantee, verdict: f.Verdict}
 	}
 	for _, f := range deciding {
-		c.counts[keyOf(f)]++
+		l.counts[keyOf(f)]++
 	}
 	for i, cause := range CausesOf(deciding).Causes {
-		c.keepSimplest(keyOf(cause.Check), newFailureExample(r, cause.Check, Symptom{}, i))
+		l.keepSimplest(keyOf(cause.Check), newFailureExample(r, cause.Check, Symptom{}, i))
 	}
 }
 
@@ -156,26 +174,26 @@ func newFailureExample(r Record, f Finding, s Symptom, position int) failureExam
 	return e
 }
 
-func (c *failureCounter) keepSimplest(key failureKey, e failureExample) {
-	known, exists := c.simplest[key]
+func (l *ledger) keepSimplest(key failureKey, e failureExample) {
+	known, exists := l.simplest[key]
 	if !exists || cmp.Or(slices.Compare(e.complexity, known.complexity), cmp.Compare(e.Fault, known.Fault)) < 0 {
-		c.simplest[key] = e
+		l.simplest[key] = e
 	}
 }
 
 // sorted returns the worst and clearest failure first, and the known ones last.
-func (c *failureCounter) sorted() (all []Failure) {
-	c = c.joined()
-	for _, key := range slices.SortedFunc(maps.Keys(c.simplest), func(a, b failureKey) int {
+func (l *ledger) sorted() (all []Failure) {
+	l = l.joined()
+	for _, key := range slices.SortedFunc(maps.Keys(l.simplest), func(a, b failureKey) int {
 		return cmp.Or(countIf(a.isKnown)-countIf(b.isKnown),
-			compareCauses(c.clearest(a), c.clearest(b)), cmp.Compare(a.checker, b.checker),
-			cmp.Compare(a.guarantee, b.guarantee), cmp.Compare(a.signature, b.signature),
-			cmp.Compare(c.simplest[a].harshness, c.simplest[b].harshness), cmp.Compare(a.scope.Disk, b.scope.Disk),
-			cmp.Compare(a.scope.Writes, b.scope.Writes), cmp.Compare(a.scope.Operation, b.scope.Operation),
-			cmp.Compare(a.scope.Request, b.scope.Request), cmp.Compare(a.scope.Role, b.scope.Role))
+			compareCauses(l.clearest(a), l.clearest(b)), cmp.Compare(a.checker, b.checker),
+			cmp.Compare(a.guarantee, b.guarantee), cmp.Compare(a.Signature, b.Signature),
+			cmp.Compare(l.simplest[a].harshness, l.simplest[b].harshness), cmp.Compare(a.Disk, b.Disk),
+			cmp.Compare(a.Writes, b.Writes), cmp.Compare(a.Operation, b.Operation),
+			cmp.Compare(a.Request, b.Request), cmp.Compare(a.Role, b.Role))
 	}) {
-		f := c.simplest[key].Failure
-		f.Cycles = c.counts[key]
+		f := l.simplest[key].Failure
+		f.Cycles = l.counts[key]
 		all = append(all, f)
 	}
 	return all
@@ -184,20 +202,21 @@ func (c *failureCounter) sorted() (all []Failure) {
 // joined merges each failure into one that differs only by a more exact scope. For example, a loss of writes of unknown age counts as
 // the loss of the newest writes, if the campaign has that. The same holds for an unknown role, and for a request that another one
 // covers with a mask, such as "GET /orders/7" and "GET /orders/*".
-func (c *failureCounter) joined() *failureCounter {
-	joined := &failureCounter{counts: maps.Clone(c.counts), simplest: maps.Clone(c.simplest)}
-	clearestFirst := slices.SortedFunc(maps.Keys(c.simplest), func(a, b failureKey) int {
-		return cmp.Or(b.scope.clarity()-a.scope.clarity(), cmp.Compare(fmt.Sprint(a), fmt.Sprint(b)))
+func (l *ledger) joined() *ledger {
+	joined := &ledger{counts: maps.Clone(l.counts), simplest: maps.Clone(l.simplest)}
+	clearestFirst := slices.SortedFunc(maps.Keys(l.simplest), func(a, b failureKey) int {
+		return cmp.Or(clarity(b.Scope)-clarity(a.Scope), cmp.Compare(fmt.Sprint(a), fmt.Sprint(b)))
 	})
 	for i, key := range clearestFirst {
 		first := slices.IndexFunc(clearestFirst[:i], func(clearer failureKey) bool {
 			_, isKept := joined.simplest[clearer]
-			return isKept && clearer.standsFor(key)
+			isOfOneKind := key.Signature != "" && clearer.isKnown == key.isKnown
+			return isKept && isOfOneKind && clearer.Is(key.ID, failure.Clearer)
 		})
 		if first >= 0 {
 			clearer := clearestFirst[first]
-			joined.counts[clearer] += c.counts[key]
-			if e := c.simplest[key]; e.Role != clearer.scope.Role && e.Cause.Shown && len(e.Cause.Faults) == 0 { // it needs no role
+			joined.counts[clearer] += l.counts[key]
+			if e := l.simplest[key]; e.Role != clearer.Role && e.Cause.Shown && len(e.Cause.Faults) == 0 { // it needs no role
 				joined.simplest[clearer] = e
 			}
 			delete(joined.simplest, key)
@@ -206,33 +225,17 @@ func (c *failureCounter) joined() *failureCounter {
 	return joined
 }
 
-// clarity is higher for the scope that stands for others in joined: it has an age of writes, a role, more masks in its request, or the
-// operation of that request.
-func (s Scope) clarity() int {
-	return countIf(s.Writes != "") + countIf(s.Role != "") + strings.Count(s.Request, "*") + countIf(s.Request != "" && s.Operation != "")
-}
-
-// standsFor reports whether two keys are equal, except that the first has a more exact scope.
-func (k failureKey) standsFor(other failureKey) bool {
-	if k.scope.Writes != SurplusWrites {
-		other.scope.Writes = cmp.Or(other.scope.Writes, k.scope.Writes)
-	}
-	other.scope.Role = cmp.Or(other.scope.Role, k.scope.Role)
-	if other.scope.Request != "" {
-		other.scope.Operation = cmp.Or(other.scope.Operation, k.scope.Operation)
-	}
-	if coversRequest(k.scope.Request, other.scope.Request) {
-		other.scope.Request = k.scope.Request
-	}
-	return k == other
+// clarity is higher for a scope that is failure.Clearer.
+func clarity(s Scope) int {
+	return countIf(s.Writes != "") + countIf(s.Role != "") + strings.Count(string(s.Request), "*") + countIf(s.Request != "" && s.Operation != "")
 }
 
 // clearest returns the clearest finding among all failures with the signature of the given one. These then sort alike, and stay
 // together, the mildest first.
-func (c *failureCounter) clearest(of failureKey) Finding {
-	best := c.simplest[of].finding
-	for key, e := range c.simplest {
-		if of.signature != "" && key.signature == of.signature && key.isKnown == of.isKnown && compareCauses(e.finding, best) < 0 {
+func (l *ledger) clearest(of failureKey) Finding {
+	best := l.simplest[of].finding
+	for key, e := range l.simplest {
+		if of.Signature != "" && key.Signature == of.Signature && key.isKnown == of.isKnown && compareCauses(e.finding, best) < 0 {
 			best = e.finding
 		}
 	}

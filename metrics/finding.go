@@ -141,7 +141,7 @@ func (r Record) WithDiagnoses(all []Diagnosis) Record {
 
 func (r *Record) addKnown(entries ...KnownFailure) {
 	for _, k := range entries {
-		if !slices.ContainsFunc(r.Known, k.equals) {
+		if !slices.ContainsFunc(r.Known, k.Equals) {
 			r.Known = append(slices.Clip(r.Known), k)
 		}
 	}

@@ -3,6 +3,8 @@ package metrics
 import (
 	"slices"
 	"strings"
+
+	"chaosctl/metrics/failure"
 )
 
 const (
@@ -18,7 +20,7 @@ func (r Record) BrokenGuarantees() (broken []string) {
 	for _, f := range decidingFindings(r) {
 		broken = withNew(broken, f.Guarantee)
 	}
-	isLossAtPowerCut := slices.ContainsFunc(r.Failures(), func(s Symptom) bool { return s.Cause.Disk == PowerCutDisk })
+	isLossAtPowerCut := slices.ContainsFunc(r.Failures(), func(s Symptom) bool { return s.Cause.Disk == failure.PowerCutDisk })
 	if _, isPromised := r.Guarantees[synced]; isPromised && isLossAtPowerCut {
 		broken = withNew(broken, synced)
 	}
@@ -29,10 +31,10 @@ func (r Record) BrokenGuarantees() (broken []string) {
 func withoutUnneededSync(broken []string, failures []Failure) []string {
 	isCleared := false
 	for _, f := range failures {
-		if f.Disk == PowerCutDisk && f.Cause.Disk != IntactDisk {
+		if f.Disk == failure.PowerCutDisk && f.Cause.Disk != failure.IntactDisk {
 			return broken
 		}
-		isCleared = isCleared || f.Disk == PowerCutDisk
+		isCleared = isCleared || f.Disk == failure.PowerCutDisk
 	}
 	return slices.DeleteFunc(broken, func(name string) bool { return isCleared && name == synced })
 }

@@ -1,10 +1,9 @@
 package metrics
 
 import (
-	"regexp"
 	"strings"
 
-	"chaosctl/internal/input/message"
+	"chaosctl/metrics/failure"
 )
 
 // Interruption is the request to which a failure has been traced, and what a fault did to it.
@@ -76,51 +75,24 @@ func (s Symptom) interruptedBy(i Interruption) Symptom {
 	s.Awaited = nil
 	s.Role = ""
 	s.PowerCut = nil
-	s.dropAge()
 	if s.Disk != "" {
-		s.Disk = IntactDisk
+		s.Disk = failure.IntactDisk
 	}
 	if s.isOfInvariant() && i.Operation != "" && !s.hasQuietRole() {
-		s.Operation = message.OneLine(i.Operation)
-		s.Title = s.Operation + breaks + s.Checker
+		s.Operation = failure.Operation(i.Operation)
+		s.Title = s.Operation + failure.Breaks + s.Checker
 	}
 	s.Title += " " + i.String()
-	s.Request = i.Request
+	s.Request = failure.Request(i.Request)
+	return s.withoutAge()
+}
+
+// withoutAge forgets which writes are lost, because a request explains that. A surplus is another bug than a loss, so it stays.
+func (s Symptom) withoutAge() Symptom {
+	if s.Writes != failure.SurplusWrites {
+		s.Writes = ""
+	}
 	return s
 }
 
-// breaks stands between an operation and an invariant in a title.
-const breaks = " breaks "
-
 func (s Symptom) hasQuietRole() bool { return s.Stall != nil && len(s.Stall.Roles) > 0 }
-
-func (s Symptom) hasFrame() bool { return s.Signature.withoutFrame() != s.Signature }
-
-// anyRequest stands for all requests of a link, as in "api → db: *". Alone, it stands for all requests of an operation.
-const anyRequest = "*"
-
-// linkOf returns the roles of a request.
-func linkOf(request string) string {
-	link, _, _ := strings.Cut(request, ": ")
-	return link
-}
-
-// isSameRequest allows for masks. A proxy that has seen fewer requests may keep a word which another one has recognized as a value.
-func isSameRequest(a, b string) bool { return a == b || coversRequest(a, b) || coversRequest(b, a) }
-
-// coversRequest lets a * stand for one value. "POST /orders/*" must not cover "POST /orders/*/refund", which is other code.
-func coversRequest(pattern, request string) bool {
-	if pattern == anyRequest {
-		return request != ""
-	}
-	link, name, _ := strings.Cut(pattern, ": ")
-	if link != linkOf(request) || !strings.Contains(name, "*") {
-		return false
-	}
-	if name == anyRequest {
-		return true
-	}
-	expression := strings.ReplaceAll(regexp.QuoteMeta(pattern), `\*`, `[^/:. ]*`)
-	isMatch, _ := regexp.MatchString("^"+expression+"$", request) // a pattern that is no UTF-8 matches nothing
-	return isMatch
-}

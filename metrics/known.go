@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"chaosctl/internal/stdlib/each"
+	"chaosctl/metrics/failure"
 	"chaosctl/metrics/history"
 )
 
@@ -17,18 +18,21 @@ type KnownFailure struct {
 	Faults []string `json:"faults,omitempty"`
 }
 
+// ID returns the signature and the scope that it names.
+func (k KnownFailure) ID() failure.ID { return failure.ID{Signature: k.Signature, Scope: k.Scope} }
+
 const noFault = "none"
 
 // matches takes all entries, because each suspect of a chain may have its own. A message of the service tells failures apart without that.
 func (k KnownFailure) matches(r Record, s Symptom, entries []KnownFailure) bool {
-	if cleared := diagnosisOf(r, s).Known; cleared != nil && cleared.equals(k) {
+	if cleared := diagnosisOf(r, s).Known; cleared != nil && cleared.Equals(k) {
 		return true
 	}
 	if !k.mayMatch(r, s) {
 		return false
 	}
 	if k.Request != "" { // the function of a crash links it to the candidate that has crashed there before
-		return s.Request != "" || s.hasFrame() || areAllOwn(s, entries)
+		return s.Request != "" || s.Signature.HasFrame() || areAllOwn(s, entries)
 	}
 	if s.Message != "" || slices.Contains(k.Faults, noFault) {
 		return true
@@ -44,31 +48,18 @@ func (k KnownFailure) matches(r Record, s Symptom, entries []KnownFailure) bool 
 func areAllOwn(s Symptom, entries []KnownFailure) bool {
 	return !slices.ContainsFunc(s.Candidates, func(c Candidates) bool {
 		lacksEntry := func(request string) bool {
-			return !slices.ContainsFunc(entries, func(k KnownFailure) bool { return k.Names(s) && k.acceptsAnyFaultAt(c.operationIn(s), request) })
+			return !slices.ContainsFunc(entries, func(k KnownFailure) bool { return k.acceptsAnyFaultAt(s, c.Operation, request) })
 		}
 		return len(c.Own) == 0 || slices.ContainsFunc(c.Own, lacksEntry)
 	})
 }
 
-// operationIn returns the Scope.Operation that a symptom would get from one of its candidates.
-func (c Candidates) operationIn(s Symptom) string {
-	return s.interruptedBy(Interruption{Operation: c.Operation}).Operation
-}
-
-// acceptsAnyFaultAt reports whether the entry is one for a request of an operation. The operation is "" if it is unknown.
-func (k KnownFailure) acceptsAnyFaultAt(operation, request string) bool {
-	return len(k.Faults) == 0 && k.Request != "" && k.covers(Scope{Operation: operation, Request: request})
-}
-
-// hidesLoss reports whether the entry is one for a surplus, and the failure is none.
-func (k KnownFailure) hidesLoss(s Scope) bool {
-	return k.Writes == SurplusWrites && s.Writes != SurplusWrites
-}
-
-// covers is Overlaps, except that an entry for all requests of an operation takes no request of an unknown one.
-func (k KnownFailure) covers(s Scope) bool {
-	needsOperation := k.Request == anyRequest && s.Request != ""
-	return k.Overlaps(s) && (!needsOperation || k.Operation == s.Operation)
+// acceptsAnyFaultAt reports whether the entry would accept a symptom if that were traced to a request. The operation may be "".
+func (k KnownFailure) acceptsAnyFaultAt(s Symptom, operation, request string) bool {
+	traced := s.interruptedBy(Interruption{Operation: operation, Request: request})
+	s.Operation = traced.Operation
+	s.Request = traced.Request
+	return len(k.Faults) == 0 && k.Request != "" && k.Names(s)
 }
 
 // mayMatchRequest is mayMatch for an entry with a request. With faults, it also accepts operations without a link to that request.
@@ -76,7 +67,7 @@ func (k KnownFailure) mayMatchRequest(r Record, s Symptom) bool {
 	switch {
 	case s.Request == "":
 		return slices.ContainsFunc(s.Candidates, func(c Candidates) bool {
-			return slices.ContainsFunc(c.Requests, func(request string) bool { return k.acceptsAnyFaultAt(c.operationIn(s), request) })
+			return slices.ContainsFunc(c.Requests, func(request string) bool { return k.acceptsAnyFaultAt(s, c.Operation, request) })
 		})
 	case len(k.Faults) == 0:
 		return !s.IsUnlinked
@@ -91,7 +82,7 @@ func (k KnownFailure) namesRole(w history.FaultWindow, roles history.Roles) bool
 
 // SuspectedKnown returns the entries that match a failure of a cycle, or that would if its other faults were harmless.
 func SuspectedKnown(entries []KnownFailure, r Record, s Symptom) []KnownFailure {
-	return slices.DeleteFunc(slices.Clone(entries), func(k KnownFailure) bool { return !k.mayMatch(r, s) })
+	return each.Filter(entries, func(k KnownFailure) bool { return k.mayMatch(r, s) })
 }
 
 func (k KnownFailure) mayMatch(r Record, s Symptom) bool {
@@ -101,7 +92,7 @@ func (k KnownFailure) mayMatch(r Record, s Symptom) bool {
 	if slices.Contains(disksOf(suspects), k.Disk) || wasTakenForLoss {
 		s.Disk = k.Disk
 	}
-	if s.Writes == SurplusWrites && k.Writes != "" { // an entry may describe a surplus as a loss
+	if s.Writes == failure.SurplusWrites && k.Writes != "" { // an entry may describe a surplus as a loss
 		s.Writes = k.Writes
 	}
 	switch {
@@ -138,7 +129,7 @@ func (k KnownFailure) namesEffects(r Record, s Symptom) bool {
 // namesFault reports whether the entry has a kind of a fault and its role, and allows for its harm to the disk.
 func (k KnownFailure) namesFault(w history.FaultWindow, roles history.Roles) bool {
 	kinds := kindsOf(w)
-	if diskAfter(w) == FaultyDisk && k.Disk != "" && k.Disk != FaultyDisk { // its restart alone does not stand for it
+	if diskAfter(w) == failure.FaultyDisk && k.Disk != "" && k.Disk != failure.FaultyDisk { // its restart alone does not stand for it
 		kinds = kinds[:1]
 	}
 	return len(each.Intersect(k.Faults, kinds)) > 0 && k.namesRole(w, roles)
@@ -146,8 +137,10 @@ func (k KnownFailure) namesFault(w history.FaultWindow, roles history.Roles) boo
 
 // Names reports whether the entry has the signature and the scope of a symptom, whatever its faults.
 func (k KnownFailure) Names(s Symptom) bool {
-	hasAlias := s.Former != "" && k.Operation == "" && k.Signature.Matches(s.Former)
-	return (k.Signature.Matches(s.Signature) || hasAlias) && k.covers(s.Scope) && !k.hidesLoss(s.Scope)
+	if s.Former != "" && k.Operation == "" && k.Signature.Matches(s.Former) {
+		s.Signature = s.Former
+	}
+	return k.ID().Is(s.ID(), failure.Covering)
 }
 
 // namesLastRound reports whether the entry has a fault of the round in which a symptom appeared. Earlier rounds have settled without
@@ -163,8 +156,9 @@ func (k KnownFailure) namesLastRound(r Record, s Symptom) bool {
 	return named == last || len(k.Faults) == 0
 }
 
-func (k KnownFailure) equals(other KnownFailure) bool {
-	return k.Signature == other.Signature && k.Scope == other.Scope && slices.Equal(k.Faults, other.Faults)
+// Equals reports whether two entries differ at most in their notes.
+func (k KnownFailure) Equals(other KnownFailure) bool {
+	return k.ID() == other.ID() && slices.Equal(k.Faults, other.Faults)
 }
 
 // MatchKnown returns the entries that match a failure of a cycle, for Record.Known.
@@ -203,12 +197,12 @@ func HasOnlyKnownFailures(r Record) bool {
 		return false
 	}
 	symptoms := r.Failures()
-	for _, s := range symptoms {
-		if _, isKnown := knownAs(r, s); !isKnown {
-			return false
-		}
-	}
-	return len(symptoms) > 0
+	return len(symptoms) > 0 && !slices.ContainsFunc(symptoms, func(s Symptom) bool { return !IsKnown(r, s) })
+}
+
+// MayAllBeKnown reports whether entries would accept all failures of a cycle if its other faults were harmless.
+func MayAllBeKnown(entries []KnownFailure, r Record) bool {
+	return !slices.ContainsFunc(r.Failures(), func(s Symptom) bool { return len(SuspectedKnown(entries, r, s)) == 0 })
 }
 
 // effectsBefore returns the faults that can have caused a symptom.
@@ -221,15 +215,15 @@ func effectsBefore(r Record, s Symptom) []history.FaultWindow {
 
 // kindsBefore returns the sorted kinds of effectsBefore, or noFault.
 func kindsBefore(r Record, s Symptom) []string {
-	var kinds []string
-	for _, w := range effectsBefore(r, s) {
-		kinds = append(kinds, KindsIn(w.Fault)...)
-	}
+	return asEntryFaults(namedKinds(effectsBefore(r, s)))
+}
+
+// asEntryFaults returns kinds as KnownFailure.Faults lists them.
+func asEntryFaults(kinds []string) []string {
 	if len(kinds) == 0 {
 		return []string{noFault}
 	}
-	slices.Sort(kinds)
-	return slices.Compact(kinds)
+	return slices.Sorted(slices.Values(kinds))
 }
 
 func includes(all, part []string) bool { return len(each.Intersect(part, all)) == len(part) }

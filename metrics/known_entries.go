@@ -3,15 +3,18 @@ package metrics
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
+
+	"chaosctl/metrics/failure"
 )
 
 // proposal is an entry that would accept a new failure.
 type proposal struct {
 	KnownFailure
-	of      failureName
+	of      failure.ID
 	kinds   []string // all by which an entry can name its faults
 	isGuess bool     // it names several faults of a chain, which no trial has told apart
 
@@ -27,18 +30,18 @@ var genericError = regexp.MustCompile(`(?i)^\W*\w*\W*$|internal (server )?error|
 // proposalsFor returns an entry for each case in which a failure has happened. An entry for a kill accepts no loss at a power cut, which
 // may be a missing sync. So a failure that also happens at a milder fault needs one for each.
 func proposalsFor(r Record, s Symptom) (all []proposal) {
-	own := proposal{KnownFailure: KnownFailure{Signature: s.Signature, Scope: s.Scope}, of: failureName{s.Signature, s.Scope}}
+	own := proposal{KnownFailure: KnownFailure{Signature: s.Signature, Scope: s.Scope}, of: s.ID()}
 	for _, w := range suspectsOf(r, s) {
 		own.roles = withNew(own.roles, rolesHitBy(w, r.Roles)...)
 	}
 	if s.Request != "" {
 		return []proposal{own.atRequest(r, s)}
 	}
-	if len(s.Candidates) > 0 && s.hasFrame() {
+	if len(s.Candidates) > 0 && s.Signature.HasFrame() {
 		own.candidates = s.Candidates[0].Requests
 	}
 	// A library has the same message for all requests, so that alone would also accept the crashes at other ones.
-	mayBeAtAnyRequest := s.Checker == unexpectedExitCheck && len(s.Candidates) > 0 && !s.hasFrame()
+	mayBeAtAnyRequest := s.Checker == unexpectedExitCheck && len(s.Candidates) > 0 && !s.Signature.HasFrame()
 	if s.Message != "" && !mayBeAtAnyRequest {
 		if r.Family == "" && !genericError.MatchString(s.Message) { // the workload decides whether a write or an overwrite meets it
 			own.Operation = ""
@@ -63,11 +66,7 @@ func proposalsFor(r Record, s Symptom) (all []proposal) {
 		return []proposal{own.naming(kindsBefore(r, s))}
 	}
 	suspects := suspectsOf(r, s)
-	var kinds []string
-	for _, w := range suspects {
-		kinds = withNew(kinds, KindsIn(w.Fault)...)
-	}
-	own = own.naming(kinds)
+	own = own.naming(namedKinds(suspects))
 	own.kinds = withNew(kindsOf(suspects...), own.kinds...)
 	own.isGuess = !areOfOneKind(suspects)
 	return []proposal{own}
@@ -84,39 +83,32 @@ func (p proposal) atRequest(r Record, s Symptom) proposal {
 	if s.Cause.Shown {
 		return p.naming(s.Cause.Faults)
 	}
-	var kinds []string
-	for _, w := range suspectsOf(r, s) {
-		kinds = withNew(kinds, KindsIn(w.Fault)...)
-	}
-	return p.naming(kinds)
+	return p.naming(namedKinds(suspectsOf(r, s)))
 }
 
 func (p proposal) naming(kinds []string) proposal {
-	if len(kinds) == 0 {
-		kinds = []string{noFault}
-	}
-	p.Faults = slices.Sorted(slices.Values(kinds))
+	p.Faults = asEntryFaults(kinds)
 	p.kinds = p.Faults
 	return p
 }
 
 // replaces reports whether an entry makes another one needless. Trials will show that for a chain that has its faults.
 func (p proposal) replaces(other proposal) bool {
-	accepts := func(request string) bool { return p.acceptsAnyFaultAt("", request) }
-	if p.Signature.Matches(other.Signature) && slices.ContainsFunc(other.candidates, accepts) {
+	accepts := func(request string) bool {
+		return p.acceptsAnyFaultAt(Symptom{Signature: other.Signature}, "", request)
+	}
+	if slices.ContainsFunc(other.candidates, accepts) {
 		return true
 	}
 	if other.isGuess && !p.isGuess {
 		other.Disk = ""
 	}
-	isAtSameRequest := p.Request == other.Request || coversRequest(p.Request, other.Request)
-	isAsBroad := p.Request == "" && len(p.Faults) == 0 && p.Role == "" || isAtSameRequest && len(p.Faults) <= len(other.kinds)
+	isAsBroad := p.Request == "" && len(p.Faults) == 0 && p.Role == "" || p.Request.Covers(other.Request) && len(p.Faults) <= len(other.kinds)
 	if p.Request != "" && len(p.Faults) == 0 && len(other.Faults) > 0 { // only the other one accepts operations without a link
 		return false
 	}
-	hasScope := p.covers(other.Scope) && !p.hidesLoss(other.Scope)
 	hasRole := p.Role == "" || p.Role == other.Role || other.isGuess
-	return p.Signature == other.Signature && hasScope && includes(other.kinds, p.Faults) && isAsBroad && hasRole
+	return p.ID().Is(other.ID(), failure.Covering&^failure.Reworded) && includes(other.kinds, p.Faults) && isAsBroad && hasRole
 }
 
 // The numbers of requests with one failure that make it a bug of their whole link or operation.
@@ -127,24 +119,24 @@ const (
 
 // withWider adds an entry for each link and each operation that has enough guilty requests.
 func withWider(all []proposal) []proposal {
-	requests := map[failureName][]string{}
+	requests := map[failure.ID][]failure.Request{}
 	for _, p := range all {
 		request, enough := p.Request, requestsOfLink
 		switch {
 		case request == "":
 			continue
 		case !p.hasOperations:
-			p.Request = linkOf(request) + ": " + anyRequest
+			p.Request = request.WholeLink()
 		case p.Operation != "" && len(p.Faults) == 0:
-			p.Request, enough = anyRequest, requestsOfOperation
+			p.Request, enough = failure.AnyRequest, requestsOfOperation
 		default:
 			continue
 		}
-		name := failureName{p.Signature, p.Scope}
-		if !slices.ContainsFunc(requests[name], func(other string) bool { return isSameRequest(other, request) }) {
-			requests[name] = append(requests[name], request)
+		wide := p.ID()
+		if !slices.ContainsFunc(requests[wide], request.Overlaps) {
+			requests[wide] = append(requests[wide], request)
 		}
-		if len(requests[name]) == enough {
+		if len(requests[wide]) == enough {
 			all = append(all, p)
 		}
 	}
@@ -168,26 +160,27 @@ func withRoles(all []proposal) []proposal {
 // proposals holds each proposal once, under its text.
 type proposals map[string]proposal
 
+func (all proposals) add(r Record, s Symptom) {
+	for _, p := range proposalsFor(r, s) {
+		all[fmt.Sprint(p)] = p
+	}
+}
+
 // needed returns the fewest entries that accept all failures.
 func (all proposals) needed() (kept []proposal) {
-	var sorted []proposal
-	for _, p := range all {
-		sorted = append(sorted, p)
-	}
 	rank := func(p proposal) []int {
-		isWide := p.Request == anyRequest || strings.HasSuffix(p.Request, ": "+anyRequest)
+		isWide := p.Request == failure.AnyRequest || p.Request == p.Request.WholeLink()
 		lacksOperation := p.hasOperations && p.Operation == ""
 		return []int{
 			countIf(p.isGuess), countIf(len(p.candidates) > 0), len(p.kinds), countIf(p.Request != ""), countIf(!isWide),
 			countIf(lacksOperation),
-			-strings.Count(p.Request, "*"), countIf(p.Role != ""), countIf(p.Writes == ""), countIf(p.Scope != p.of.scope),
+			-strings.Count(string(p.Request), "*"), countIf(p.Role != ""), countIf(p.Writes == ""), countIf(p.Scope != p.of.Scope),
 		}
 	}
 	byRank := func(a, b proposal) int {
 		return cmp.Or(slices.Compare(rank(a), rank(b)), cmp.Compare(fmt.Sprint(a), fmt.Sprint(b)))
 	}
-	slices.SortFunc(sorted, byRank)
-	sorted = withWider(withRoles(sorted))
+	sorted := withWider(withRoles(slices.SortedFunc(maps.Values(all), byRank)))
 	slices.SortFunc(sorted, byRank)
 	for _, p := range sorted {
 		if !slices.ContainsFunc(kept, func(other proposal) bool { return other.replaces(p) }) {
@@ -201,7 +194,7 @@ func (all proposals) needed() (kept []proposal) {
 func (all proposals) addTo(failures []Failure) {
 	for _, p := range all.needed() {
 		i := slices.IndexFunc(failures, func(f Failure) bool {
-			return !f.Known && f.Signature == p.of.signature && f.Overlaps(p.of.scope) && (f.Request == "") == (p.Request == "")
+			return !f.Known && f.ID().Is(p.of, failure.Overlapping) && (f.Request == "") == (p.Request == "")
 		})
 		if i >= 0 && len(failures[i].Entries) < MaxKeys {
 			p.Note = failures[i].Title

@@ -6,6 +6,7 @@ import (
 
 	"chaosctl/internal/input/storedfile"
 	"chaosctl/metrics"
+	"chaosctl/metrics/failure"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/problem"
 )
@@ -102,7 +103,7 @@ func TestEntryForASurplusAcceptsNoLoss(t *testing.T) {
 	diff(t, 1, len(metrics.MatchKnown(entries, doubled)))
 	diff(t, 0, len(metrics.MatchKnown(entries, readingBack(history.Missing{}, "0", false))))
 
-	released := metrics.KnownFailure{Signature: "invariant: once", Faults: []string{"drop_acks"}, Scope: metrics.Scope{Writes: metrics.NewestWrites}}
+	released := metrics.KnownFailure{Signature: "invariant: once", Faults: []string{"drop_acks"}, Scope: metrics.Scope{Writes: failure.NewestWrites}}
 	diff(t, 1, len(metrics.MatchKnown([]metrics.KnownFailure{released}, doubled)))
 }
 

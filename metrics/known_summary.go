@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"chaosctl/metrics/failure"
 )
 
 // KnownSummary says how often a known failure appeared in a campaign.
@@ -15,12 +17,6 @@ type KnownSummary struct {
 	Mismatch string `json:"mismatch,omitempty"`
 	// Narrower has an entry for each failure that this one has accepted, if those are several.
 	Narrower []KnownFailure `json:"narrower,omitempty"`
-}
-
-// failureName identifies a failure.
-type failureName struct {
-	signature Signature
-	scope     Scope
 }
 
 // knownCounter counts known failures, and collects the entries that would accept the new ones. The order of records does not matter.
@@ -37,24 +33,14 @@ func (c *knownCounter) add(r Record) {
 	for _, k := range r.Known {
 		c.countOf(k).Cycles++
 	}
-	if c.proposals == nil {
-		c.proposals = proposals{}
-	}
-	for _, s := range r.Failures() {
-		if k, isKnown := knownAs(r, s); isKnown {
-			c.countOf(k).addNarrower(s)
-			continue
-		}
-		for _, p := range proposalsFor(r, s) {
-			c.proposals[fmt.Sprint(p)] = p
-		}
-	}
 }
 
-// withoutUnclear is failureCounter.joined for entries.
+// withoutUnclear is ledger.joined for entries.
 func withoutUnclear(entries []KnownFailure) []KnownFailure {
 	return slices.DeleteFunc(slices.Clone(entries), func(k KnownFailure) bool {
-		return slices.ContainsFunc(entries, func(other KnownFailure) bool { return other.clarity() > k.clarity() && other.Overlaps(k.Scope) })
+		return slices.ContainsFunc(entries, func(other KnownFailure) bool {
+			return clarity(other.Scope) > clarity(k.Scope) && other.ID().Is(k.ID(), failure.Alike|failure.OtherSignature)
+		})
 	})
 }
 
@@ -74,7 +60,7 @@ func (k *KnownSummary) addNarrower(s Symptom) {
 	if !k.Signature.Matches(s.Signature) {
 		narrower.Signature = s.Signature
 	}
-	if s.Scope == (Scope{}) || slices.ContainsFunc(k.Narrower, narrower.equals) {
+	if s.Scope == (Scope{}) || slices.ContainsFunc(k.Narrower, narrower.Equals) {
 		return
 	}
 	k.Narrower = append(slices.Clone(k.Narrower), narrower)
@@ -82,7 +68,7 @@ func (k *KnownSummary) addNarrower(s Symptom) {
 }
 
 func (c *knownCounter) countOf(k KnownFailure) *KnownSummary {
-	i := slices.IndexFunc(c.seen, func(other KnownSummary) bool { return other.equals(k) })
+	i := slices.IndexFunc(c.seen, func(other KnownSummary) bool { return other.Equals(k) })
 	if i < 0 {
 		i = len(c.seen)
 		c.seen = append(c.seen, KnownSummary{KnownFailure: k})
@@ -92,9 +78,9 @@ func (c *knownCounter) countOf(k KnownFailure) *KnownSummary {
 
 // mismatch returns KnownSummary.Mismatch.
 func (c *knownCounter) mismatch(k KnownFailure) string {
-	var others []failureName
+	var others []failure.ID
 	for _, p := range c.proposals {
-		if !k.Signature.Matches(p.of.signature) {
+		if !k.Signature.Matches(p.of.Signature) {
 			continue
 		}
 		if p.isGuess && len(k.Faults) > 0 && (proposal{KnownFailure: k}).replaces(p) {
@@ -105,7 +91,7 @@ func (c *knownCounter) mismatch(k KnownFailure) string {
 	switch {
 	case len(others) == 0:
 		return ""
-	case !slices.ContainsFunc(others, func(name failureName) bool { return k.Overlaps(name.scope) }):
+	case !slices.ContainsFunc(others, func(other failure.ID) bool { return k.ID().Is(other, failure.Alike) }):
 		if k.Request != "" || k.Role != "" {
 			return "its signature also came at another request, operation or role, which counts as new"
 		}
@@ -124,7 +110,7 @@ func (c *knownCounter) summarize(s *Summary, entries []KnownFailure) {
 		seen := c.countOf(k)
 		summary := KnownSummary{KnownFailure: k, Cycles: seen.Cycles, Mismatch: c.mismatch(k)}
 		hasOwnEntry := func(narrower KnownFailure) bool {
-			return narrower.Request != "" && slices.ContainsFunc(entries, narrower.equals)
+			return narrower.Request != "" && slices.ContainsFunc(entries, narrower.Equals)
 		}
 		if distinct := slices.DeleteFunc(withoutUnclear(seen.Narrower), hasOwnEntry); len(distinct) > 1 {
 			summary.Narrower = distinct

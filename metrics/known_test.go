@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"chaosctl/metrics"
+	"chaosctl/metrics/failure"
 	"chaosctl/metrics/history"
 )
 
@@ -152,7 +153,7 @@ func TestEntryThatTookAStallForALossStillMatches(t *testing.T) {
 	r := chainWith("kill power_cut", "done")
 	s := &r.Symptoms[0]
 	entries := []metrics.KnownFailure{{Signature: s.Signature, Scope: s.Scope, Faults: []string{"kill", "power_cut"}}}
-	s.Disk = metrics.IntactDisk
+	s.Disk = failure.IntactDisk
 	s.SeenMS = 1500
 	s.Suspects = []int{0}
 	diff(t, 0, len(metrics.MatchKnown(entries, r)))
@@ -189,11 +190,11 @@ func TestScopesNarrowKnownFailures(t *testing.T) {
 	t.Parallel()
 	loss := func(writes string) metrics.Record {
 		r := cycleWith("power_cut", "loss")
-		r.Symptoms[0].Scope = metrics.Scope{Disk: metrics.PowerCutDisk, Writes: writes}
+		r.Symptoms[0].Scope = metrics.Scope{Disk: failure.PowerCutDisk, Writes: writes}
 		return r
 	}
 	records := func() []metrics.Record {
-		return []metrics.Record{loss(metrics.NewestWrites), loss(metrics.OldWrites), cycleWith("kill")}
+		return []metrics.Record{loss(failure.NewestWrites), loss(failure.OldWrites), cycleWith("kill")}
 	}
 	released := metrics.KnownFailure{Signature: "loss", Faults: []string{"power_cut"}}
 	s := summarizeKnown(metrics.CampaignInfo{Known: []metrics.KnownFailure{released}}, records())
@@ -201,7 +202,7 @@ func TestScopesNarrowKnownFailures(t *testing.T) {
 		t.Fatalf("a released entry gives %v with the narrower entries %v", s.Verdict, s.Known[0].Narrower)
 	}
 	s = summarizeKnown(metrics.CampaignInfo{Known: s.Known[0].Narrower[:1]}, records())
-	if s.Verdict != metrics.Fail || s.Failures[0].Writes != metrics.OldWrites || !s.Failures[1].Known || s.Known[0].Narrower != nil {
+	if s.Verdict != metrics.Fail || s.Failures[0].Writes != failure.OldWrites || !s.Failures[1].Known || s.Known[0].Narrower != nil {
 		t.Errorf("the entry of the newest writes gives %v with %+v", s.Verdict, s.Failures)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/metrics/failure"
 	"chaosctl/metrics/harshness"
 	"chaosctl/metrics/history"
 )
@@ -25,8 +26,10 @@ type Narrowing struct {
 
 // GuiltyAt returns the interruption of a request that has shown the signature.
 func (n Narrowing) GuiltyAt(request string) (Interruption, bool) {
-	if i := slices.IndexFunc(n.Guilty, func(i Interruption) bool { return isSameRequest(i.Request, request) }); i >= 0 {
-		return n.Guilty[i], true
+	for _, i := range n.Guilty {
+		if failure.Request(i.Request).Overlaps(failure.Request(request)) {
+			return i, true
+		}
 	}
 	return Interruption{}, false
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"chaosctl/internal/stdlib/each"
+	"chaosctl/metrics/failure"
 )
 
 // Purpose says why a cycle repeats a failure. It is empty for the cycles of a search and of named faults.
@@ -69,7 +70,7 @@ func addRepetitions(s *Summary, facts CampaignInfo, hasDiskFaults bool) {
 	requireRegressions(s)
 	for i, f := range s.Failures {
 		for _, stored := range facts.Reproduced {
-			if stored.Signature != f.Signature || stored.Known != f.Known || !stored.Overlaps(f.Scope) {
+			if stored.Known != f.Known || !stored.ID().Is(f.ID(), failure.Overlapping) {
 				continue
 			}
 			s.Failures[i].Reproducer = stored.Reproducer

@@ -20,22 +20,14 @@ type hangCounter struct {
 	firstOther   map[Signature]int // the first cycle in which no silent fault came before the hang
 }
 
-func (c *hangCounter) add(r Record) {
-	if r.Verdict != Fail {
-		return
-	}
-	if c.afterSilence == nil {
-		c.afterSilence = map[Signature]bool{}
-		c.firstOther = map[Signature]int{}
-	}
-	for _, s := range r.Failures() {
-		switch {
-		case !s.isHang() || IsKnown(r, s):
-		case slices.ContainsFunc(faultsBefore(r, s), isSilent):
-			c.afterSilence[s.Signature] = true
-		default:
-			c.firstOther[s.Signature] = min(r.Cycle, cmp.Or(c.firstOther[s.Signature], r.Cycle))
-		}
+// add takes a new failure of a cycle.
+func (c *hangCounter) add(r Record, s Symptom) {
+	switch {
+	case !s.isHang():
+	case slices.ContainsFunc(faultsBefore(r, s), isSilent):
+		c.afterSilence[s.Signature] = true
+	default:
+		c.firstOther[s.Signature] = min(r.Cycle, cmp.Or(c.firstOther[s.Signature], r.Cycle))
 	}
 }
 
@@ -58,6 +50,5 @@ func isSilent(w history.FaultWindow) bool {
 
 // isHang reports whether a node has stopped responding, or a worker has stopped working.
 func (s Symptom) isHang() bool {
-	isQuiet := s.Stall != nil && len(s.Stall.Roles) > 0
-	return isQuiet || s.Checker == RecoveryTimeCheck && strings.HasSuffix(string(s.Signature), ": no response")
+	return s.hasQuietRole() || s.Checker == RecoveryTimeCheck && strings.HasSuffix(string(s.Signature), ": no response")
 }

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"chaosctl/internal/input/storedfile"
-	"chaosctl/metrics/history"
 )
 
 // CampaignInfo describes a campaign besides its records.
@@ -64,15 +63,13 @@ type SummaryBuilder struct {
 	guarantees guaranteeCounter
 	served     operationCoverage
 	excuses    excuseCounter
-	hangs      hangCounter
 	responses  responseCounter
 	errors     serverErrorCounter
 	database   databaseCounter
 	search     searchCounter
 	assertions assertionSet
-	failures   failureCounter
+	failures   ledger
 	repeats    repeatCounter
-	known      knownCounter
 
 	hasDiskFaults bool
 }
@@ -93,17 +90,12 @@ func (b *SummaryBuilder) Add(r Record) {
 		b.served.add(r)
 	}
 	b.excuses.add(r)
-	b.hangs.add(r)
 	b.responses.add(r)
 	b.errors.add(r)
 	b.database.add(r)
 	b.search.add(r)
 	b.failures.add(r)
 	b.repeats.add(r)
-	// An entry can accept the failure of a command only by its symptom.
-	if r.Family != history.Commands || r.Verdict != Fail || len(r.Symptoms) > 0 {
-		b.known.add(r)
-	}
 	b.hasDiskFaults = b.hasDiskFaults || hasDiskFault(r)
 	b.assertions.add(r.Assertions)
 }
@@ -174,13 +166,13 @@ func (b *SummaryBuilder) Summary(facts CampaignInfo) Summary {
 	s.Assertions = b.assertions.sorted()
 	s.LossClaim = losses.claim(facts.Decision)
 	s.Verdict = Merge(verdicts...)
-	b.known.summarize(&s, facts.Known)
+	b.failures.known.summarize(&s, facts.Known)
 	b.search.summarize(&s, facts)
 	b.served.summarize(&s)
 	b.guarantees.summarize(&s, facts.Waived)
 	applyLossControl(&s, b.hasDiskFaults)
 	b.excuses.summarize(&s)
-	b.hangs.summarize(&s)
+	b.failures.hangs.summarize(&s)
 	b.repeats.summarize(&s)
 	addUnconfirmed(&s, facts.Unconfirmed)
 	addRepetitions(&s, facts, b.hasDiskFaults)

@@ -87,6 +87,14 @@ func kindsOf(faults ...history.FaultWindow) (kinds []string) {
 	return kinds
 }
 
+// namedKinds is kindsOf without the endings that only the evidence shows.
+func namedKinds(faults []history.FaultWindow) (kinds []string) {
+	for _, w := range faults {
+		kinds = withNew(kinds, KindsIn(w.Fault)...)
+	}
+	return kinds
+}
+
 func areOfOneKind(faults []history.FaultWindow) bool {
 	return !slices.ContainsFunc(faults, func(w history.FaultWindow) bool { return !slices.Equal(KindsIn(w.Fault), KindsIn(faults[0].Fault)) })
 }

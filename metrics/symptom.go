@@ -2,46 +2,16 @@ package metrics
 
 import (
 	"slices"
-	"strings"
 
-	"chaosctl/internal/input/message"
-	"chaosctl/internal/input/secret"
+	"chaosctl/metrics/failure"
 	"chaosctl/metrics/internal/model"
 )
 
-// Signature identifies a failure across seeds, nodes, hosts and builds. It is one line, such as "data loss" or
-// "crash: panic: bad record (in wal.Open)".
-type Signature string
-
-// framePrefix begins the function at the end of a signature.
-const framePrefix = " (in "
-
-// Matches reports whether two signatures belong to one failure. They must be equal, except that one may lack the function of a
-// crash. A redacted credential equals any word, because an entry may have the credential itself. The result of
-// WithAnyMessage matches all crashes that have that result.
-func (s Signature) Matches(other Signature) bool {
-	equal := func(a, b Signature) bool { return message.EqualIfRedacted(string(a), string(b), secret.Marker) }
-	isPattern := s == other.WithAnyMessage() || other == s.WithAnyMessage()
-	return isPattern || equal(s, other) || equal(s.withoutFrame(), other) || equal(s, other.withoutFrame())
-}
-
-// WithAnyMessage replaces the message of a crash with *, and keeps its function. Other signatures stay as they are. A caller that does
-// not catch the errors of a request crashes with another message for each outcome, such as "connection reset" or "deadlock detected".
-func (s Signature) WithAnyMessage() Signature {
-	const crashPrefix = "crash: "
-	if !strings.HasPrefix(string(s), crashPrefix) {
-		return s
-	}
-	return crashPrefix + "*" + s[len(s.withoutFrame()):]
-}
-
-func (s Signature) withoutFrame() Signature {
-	text := string(s)
-	if i := strings.LastIndex(text, framePrefix); i >= 0 && strings.HasSuffix(text, ")") {
-		return s[:i]
-	}
-	return s
-}
+// Signature and Scope are the parts of a failure.ID.
+type (
+	Signature = failure.Signature
+	Scope     = failure.Scope
+)
 
 // Symptom is the earliest sign of one failure in a cycle.
 type Symptom struct {
@@ -83,6 +53,9 @@ type Symptom struct {
 	// Absorbed has the signatures of its consequences. Only reproducers match them: a known consequence must not accept its cause.
 	Absorbed []Signature `json:"absorbed_signatures,omitempty"`
 }
+
+// ID returns the identity of its failure.
+func (s Symptom) ID() failure.ID { return failure.ID{Signature: s.Signature, Scope: s.Scope} }
 
 // symptomsOf derives the failures of a cycle from its history, and from the findings that failed it. Each gets its signature and its
 // first title here. The package comment shows the later steps.
@@ -127,14 +100,6 @@ func (s *Symptom) extend(detail string) {
 	s.Title += detail
 }
 
-// Aliases returns the other signatures by which a reproducer may name the failure.
-func (s Symptom) Aliases() []Signature {
-	if s.Former == "" {
-		return s.Absorbed
-	}
-	return append([]Signature{s.Former}, s.Absorbed...)
-}
-
 // withAlias returns the symptom with another signature in Former, if that differs.
 func (s Symptom) withAlias(alias Signature) Symptom {
 	if alias != s.Signature {
@@ -143,20 +108,21 @@ func (s Symptom) withAlias(alias Signature) Symptom {
 	return s
 }
 
-func (s Symptom) isOfInvariant() bool { return s.Signature == Signature("invariant: "+s.Checker) }
+func (s Symptom) isOfInvariant() bool { return s.Signature == failure.OfInvariant(s.Checker) }
 
 // isOfUserCheck reports whether an invariant or a checker that is not built in has seen the symptom.
 func (s Symptom) isOfUserCheck() bool {
 	return s.isOfInvariant() || s.Signature == Signature("check: "+s.Checker)
 }
 
-func (s Symptom) covers(checker string) bool {
+// Covers reports whether a checker has seen the symptom or one of its consequences.
+func (s Symptom) Covers(checker string) bool {
 	return s.Checker == checker || slices.Contains(s.Following, checker)
 }
 
 func (s *Symptom) addFollowing(checkers ...string) {
 	for _, checker := range checkers {
-		if !s.covers(checker) {
+		if !s.Covers(checker) {
 			s.Following = append(slices.Clip(s.Following), checker)
 		}
 	}
@@ -172,7 +138,7 @@ func (s *Symptom) absorb(other Symptom) {
 type symptoms []Symptom
 
 func (all *symptoms) add(s Symptom) {
-	same := all.find(func(other Symptom) bool { return other.Signature == s.Signature && other.Scope == s.Scope })
+	same := all.find(func(other Symptom) bool { return other.ID() == s.ID() })
 	if same == nil {
 		*all = append(*all, s)
 		return

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"chaosctl/internal/input/message"
+	"chaosctl/metrics/failure"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/model"
 )
@@ -66,7 +67,7 @@ func (c *crash) symptom() Symptom {
 	s.addFollowing(c.checkers...)
 	switch {
 	case text != "" && c.Frame != "":
-		s.extend(framePrefix + message.Shorten(message.OneLine(c.Frame)) + ")")
+		s.extend(failure.FramePrefix + message.Shorten(message.OneLine(c.Frame)) + ")")
 	case text == "" && c.status != "":
 		s.extend(": no message, " + message.OneLine(strings.TrimSuffix(c.status, " (core dumped)")))
 	}
@@ -239,6 +240,6 @@ func assertionSymptom(name string) Symptom {
 	return symptomKind{"assertion", "An assertion is broken"}.symptom(assertionsCheck, message.Shorten(message.OneLine(name)))
 }
 
-func isNodeDown(s Symptom) bool { return s.covers(unexpectedExitCheck) || s.covers(crashRecoveryCheck) }
+func isNodeDown(s Symptom) bool { return s.Covers(unexpectedExitCheck) || s.Covers(crashRecoveryCheck) }
 
-func isCrash(s Symptom) bool { return isNodeDown(s) || s.covers(crashLogCheck) }
+func isCrash(s Symptom) bool { return isNodeDown(s) || s.Covers(crashLogCheck) }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"chaosctl/metrics"
+	"chaosctl/metrics/failure"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/problem"
 )
@@ -77,7 +78,7 @@ func TestCrashBelongsToAGuiltyRequestThatSharesTheConnectionOfTheHit(t *testing.
 	behind.Outcome = ""
 	b.Requests = append(b.Requests, behind)
 	r := b.crash("timed out", "")
-	for want, n := range map[string]metrics.Narrowing{
+	for want, n := range map[failure.Request]metrics.Narrowing{
 		atDebit:  {Guilty: []metrics.Interruption{{Request: atDebit}}, Harmless: []string{atCredit}},
 		atCredit: {Harmless: []string{atDebit}},
 	} {

@@ -50,7 +50,7 @@ func (all *symptoms) addFindings(deciding []Finding, faults []history.FaultWindo
 	deciding = slices.SortedStableFunc(slices.Values(deciding), compareCauses)
 	var found []Symptom
 	for _, f := range deciding {
-		if all.find(func(s Symptom) bool { return s.covers(f.Checker) }) != nil {
+		if all.find(func(s Symptom) bool { return s.Covers(f.Checker) }) != nil {
 			continue
 		}
 		s := symptomOfFinding(f)
@@ -101,7 +101,7 @@ func mayFollowLoss(s Symptom) bool {
 // explains reports whether the symptom s is a consequence of cause. Only a failure of the data can explain lost or wrong data.
 func explains(cause, s Symptom, deciding []Finding) bool {
 	f := findingOf(deciding, s.Checker)
-	isOfSameKeys := slices.ContainsFunc(deciding, func(other Finding) bool { return cause.covers(other.Checker) && sharesKeys(f, other) })
+	isOfSameKeys := slices.ContainsFunc(deciding, func(other Finding) bool { return cause.Covers(other.Checker) && sharesKeys(f, other) })
 	switch {
 	case s.Signature == slowAgreement:
 		return isCrash(cause) || cause.Checker != assertionsCheck

@@ -3,6 +3,7 @@ package metrics
 import (
 	"slices"
 
+	"chaosctl/metrics/failure"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/model"
 )
@@ -64,6 +65,7 @@ func (t tracer) byWaits(awaited []*history.Request) (all []Symptom) {
 
 // emptyOnePool reports whether so many requests of one link lack a timeout that the link is to blame for an outage.
 func (t tracer) emptyOnePool(requests []string) bool {
-	isOfOtherLink := func(request string) bool { return linkOf(request) != linkOf(requests[0]) }
+	link := failure.Request(requests[0]).WholeLink()
+	isOfOtherLink := func(request string) bool { return !link.Covers(failure.Request(request)) }
 	return t.symptom.Checker == RecoveryTimeCheck && len(requests) >= requestsOfLink && !slices.ContainsFunc(requests, isOfOtherLink)
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"chaosctl/metrics"
+	"chaosctl/metrics/failure"
 	"chaosctl/metrics/history"
 )
 
@@ -49,7 +50,7 @@ func TestHangBelongsToTheRequestThatIsStillAwaited(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		*bank
-		request string
+		request failure.Request
 	}{
 		"only one has no timeout":   {silenced(true).run("credit").fail(), workerCredit},
 		"both have a timeout":       {silenced(false).run("credit").fail(), ""},

@@ -3,6 +3,7 @@ package metrics
 import (
 	"slices"
 
+	"chaosctl/metrics/failure"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/model"
 )
@@ -36,7 +37,7 @@ func leadsTo(m *model.Model, deciding []Finding, cause, s Symptom) bool {
 	}
 	// A refusal may also mean that the right to read is lost. So it needs an outage that includes the operation.
 	if v, _ := invariantOf(m, s); missing.Unanswered+missing.Refused == missing.Count && cause.Checker == RecoveryTimeCheck {
-		return cause.Operation == AllOperations || cause.Operation == v.Each
+		return cause.Operation == failure.AllOperations || cause.Operation == failure.Operation(v.Each)
 	}
 	other := missingOf(m, cause)
 	return other != nil && other.Unanswered < other.Count && other.Count == missing.Count && includes(other.Keys, missing.Keys)

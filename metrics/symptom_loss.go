@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"chaosctl/internal/input/clip"
+	"chaosctl/metrics/failure"
 	"chaosctl/metrics/harshness"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/model"
@@ -58,7 +59,7 @@ func describeBrokenReadBack(m *model.Model, s *Symptom, v history.Invariant) {
 		if broken.Missing.Surplus > 0 {
 			describeSurplus(m, s, loss, *broken)
 		} else if stall := stallOf(m, v, loss); stall != nil {
-			s.Disk = IntactDisk
+			s.Disk = failure.IntactDisk
 			describeStall(m, s, v, stall)
 		} else {
 			describeLoss(m, s, loss)
@@ -79,7 +80,7 @@ func describeSurplus(m *model.Model, s *Symptom, loss model.Loss, broken history
 	if broken.Missing.Surplus == broken.Missing.Count {
 		s.Loss.Surplus = "surplus"
 		s.Loss.Operations = nil
-		s.Writes = SurplusWrites
+		s.Writes = failure.SurplusWrites
 	}
 }
 
@@ -109,7 +110,7 @@ func describeDataLoss(m *model.Model, s *Symptom, deciding []Finding) {
 	}
 	suspect(m, s, faultsSince(m, from, cmp.Or(time.Duration(s.SeenMS*float64(time.Millisecond)), history.Unbounded)))
 	if s.Checker == EarlierKeysCheck {
-		s.Writes = OldWrites
+		s.Writes = failure.OldWrites
 	}
 }
 
@@ -132,7 +133,7 @@ func sparesTrustedDisk(m *model.Model, s Symptom, w history.FaultWindow) bool {
 		return !role.Trusted && holdsData
 	}
 	isTrusted := func(node int) bool { return m.Roles.Of(node).Trusted }
-	if diskAfter(w) != PowerCutDisk || slices.ContainsFunc(w.Nodes, isOwnData) || !slices.ContainsFunc(w.Nodes, isTrusted) {
+	if diskAfter(w) != failure.PowerCutDisk || slices.ContainsFunc(w.Nodes, isOwnData) || !slices.ContainsFunc(w.Nodes, isTrusted) {
 		return false
 	}
 	tasks, _ := failedTasks(m, s)
@@ -163,9 +164,9 @@ func describeLoss(m *model.Model, s *Symptom, loss model.Loss) {
 	isHole := len(near) == 0 && len(keptLater) >= keptRun
 	switch { // with only a few kept writes before the fault, chance would decide, so Writes stays empty
 	case loss.Survived > 0, isHole:
-		s.Writes = OldWrites
+		s.Writes = failure.OldWrites
 	case len(keptLater) == 0, len(near) > 0 && keptLater[0].Returned > near[0].InjectStarted:
-		s.Writes = NewestWrites
+		s.Writes = failure.NewestWrites
 	}
 	s.Loss = &Loss{Shape: describeSpan(loss.Lost, loss.Kept), AtMS: Milliseconds(loss.Seen)}
 	for _, op := range loss.Lost {
@@ -277,10 +278,10 @@ func diskFaultsAt(m *model.Model, writes []*history.Operation) []history.FaultWi
 func diskAfter(faults ...history.FaultWindow) string {
 	switch harshness.Of(faults...) {
 	case harshness.DiskFault:
-		return FaultyDisk
+		return failure.FaultyDisk
 	case harshness.PowerCut, harshness.TornPowerCut:
-		return PowerCutDisk
+		return failure.PowerCutDisk
 	default:
-		return IntactDisk
+		return failure.IntactDisk
 	}
 }

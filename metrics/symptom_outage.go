@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"chaosctl/internal/input/message"
+	"chaosctl/metrics/failure"
 	"chaosctl/metrics/internal/model"
 )
 
@@ -51,7 +52,7 @@ func caughtPanic(m *model.Model) string {
 	for _, l := range m.Output {
 		if _, rest, isPanic := strings.Cut(l.Line, "panic serving "); isPanic && l.Frame != "" && l.Repeats > 0 {
 			_, text, _ := strings.Cut(rest, ": ")
-			return ", panic: " + message.Normalize(text) + framePrefix + l.Frame + ")"
+			return ", panic: " + message.Normalize(text) + failure.FramePrefix + l.Frame + ")"
 		}
 	}
 	return ""
@@ -69,7 +70,7 @@ func outagesOf(waits []model.Wait, checkout string) (outages []Symptom) {
 	}
 	if slices.ContainsFunc(waits, func(w model.Wait) bool { return w.IsTotal }) {
 		whole := outageOf(waits).withAlias(alias)
-		whole.Operation = AllOperations
+		whole.Operation = failure.AllOperations
 		return []Symptom{whole}
 	}
 	byOperation := map[string][]model.Wait{}
@@ -79,7 +80,7 @@ func outagesOf(waits []model.Wait, checkout string) (outages []Symptom) {
 	for _, operation := range slices.Sorted(maps.Keys(byOperation)) {
 		own := byOperation[operation]
 		s := outageOf(own).withAlias(alias)
-		s.Operation = message.OneLine(operation)
+		s.Operation = failure.Operation(operation)
 		if operation != waits[0].Operation { // the reason of the checker is about that one
 			s.Reason = fmt.Sprintf("%s for %v: %s", own[0].What, own[0].Length().Round(time.Millisecond), message.OneLine(own[0].Error))
 		}

@@ -9,6 +9,7 @@ import (
 
 	"chaosctl/internal/input/message"
 	"chaosctl/internal/stdlib/each"
+	"chaosctl/metrics/failure"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/model"
 )
@@ -37,7 +38,7 @@ func powerCutBefore(m *model.Model, s Symptom) *PowerCut {
 	}
 	for _, w := range slices.Backward(faultsDuring(m, 0, history.Unbounded)) {
 		isEarlier := untilMS == 0 || Milliseconds(w.InjectStarted) <= untilMS
-		if isEarlier && len(w.Unsynced) > 0 && s.Disk != IntactDisk && s.Stall == nil && !sparesTrustedDisk(m, s, w) {
+		if isEarlier && len(w.Unsynced) > 0 && s.Disk != failure.IntactDisk && s.Stall == nil && !sparesTrustedDisk(m, s, w) {
 			clues := fileClues{isLoss: s.Disk != "", keys: lostKeys(m, s.Loss), errors: errorsOfService(m, w.InjectStarted)}
 			return clues.rank(w)
 		}

@@ -249,7 +249,7 @@ func (t tracer) byFaults() Symptom {
 		interrupted = append(interrupted, t.Exposed(w, nil)...)
 	}
 	if len(interrupted) > 0 {
-		s.Candidates = []Candidates{{Requests: t.names(interrupted), IsBlind: !s.hasFrame()}}
+		s.Candidates = []Candidates{{Requests: t.names(interrupted), IsBlind: !s.Signature.HasFrame()}}
 	}
 	return s
 }

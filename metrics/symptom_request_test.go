@@ -3,11 +3,11 @@ package metrics_test
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
 	"chaosctl/metrics"
+	"chaosctl/metrics/failure"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/problem"
 )
@@ -102,7 +102,7 @@ func (b *bank) record(known ...metrics.KnownFailure) metrics.Record {
 }
 
 func entryAt(request string) metrics.KnownFailure {
-	return metrics.KnownFailure{Signature: "invariant: once", Scope: metrics.Scope{Request: request}}
+	return metrics.KnownFailure{Signature: "invariant: once", Scope: metrics.Scope{Request: failure.Request(request)}}
 }
 
 func problemsOf(records ...metrics.Record) (lines []string) {
@@ -183,7 +183,7 @@ func TestNarrowingDecidesBetweenTheCandidatesOfAKill(t *testing.T) {
 		r := newBank(false).run("credit").kill(1).record().WithDiagnoses([]metrics.Diagnosis{{Signature: "invariant: once", Narrowing: &c.Narrowing}})
 		requests := ""
 		for _, s := range r.Failures() {
-			requests += s.Request
+			requests += string(s.Request)
 		}
 		if requests != c.requests || metrics.HasOnlyKnownFailures(r) != (requests == atCredit) {
 			t.Errorf("%s: traced to %q, with the entries %v", name, requests, r.Known)
@@ -220,24 +220,8 @@ func TestFailureWithoutARequestHasItsRole(t *testing.T) {
 
 func TestReleasedEntryAcceptsATracedFailure(t *testing.T) {
 	t.Parallel()
-	released := metrics.KnownFailure{Signature: "invariant: once", Faults: []string{"drop_acks"}, Scope: metrics.Scope{Disk: metrics.IntactDisk}}
+	released := metrics.KnownFailure{Signature: "invariant: once", Faults: []string{"drop_acks"}, Scope: metrics.Scope{Disk: failure.IntactDisk}}
 	diff(t, true, metrics.HasOnlyKnownFailures(newBank(true).run("credit").loseResponse().fail().record(released)))
-}
-
-func TestMaskStandsForOneValue(t *testing.T) {
-	t.Parallel()
-	for pair, want := range map[string]bool{
-		"a → b: POST /orders/*|a → b: POST /orders/new":      true,
-		"a → b: POST /orders/*|a → b: POST /orders/*/refund": false,
-		"a → b: SET order:*|a → b: SET order:*:paid":         false,
-		"a → b: *|a → b: POST /orders/*/refund":              true,
-		"a → b: *|c → b: COMMIT":                             false,
-	} {
-		first, second, _ := strings.Cut(pair, "|")
-		if got := (metrics.Scope{Request: first}).Overlaps(metrics.Scope{Request: second}); got != want {
-			t.Errorf("%s: the same request: %v", pair, got)
-		}
-	}
 }
 
 func TestTrustedDiskIsBlamedOnlyForAnEarlierOperation(t *testing.T) {
@@ -245,16 +229,16 @@ func TestTrustedDiskIsBlamedOnlyForAnEarlierOperation(t *testing.T) {
 	justAcknowledged := newBank(true).run("credit").kill(1).fail()
 	justAcknowledged.Operations[len(justAcknowledged.Operations)-1].Returned = justAcknowledged.FaultWindows[0].InjectStarted - time.Millisecond
 	for b, want := range map[*bank]string{
-		newBank(true).fail().run("credit").kill(1): metrics.PowerCutDisk,
-		newBank(true).run("credit").kill(1).fail(): metrics.IntactDisk,
-		justAcknowledged: metrics.IntactDisk,
+		newBank(true).fail().run("credit").kill(1): failure.PowerCutDisk,
+		newBank(true).run("credit").kill(1).fail(): failure.IntactDisk,
+		justAcknowledged: failure.IntactDisk,
 	} {
 		b.Roles[1].Trusted = true
 		b.Requests = nil
 		b.FaultWindows[0].Facts = map[string]int64{history.DisksCut: 1}
 		b.FaultWindows[0].Unsynced = []history.UnsyncedFile{{File: "base/16384"}}
 		s := b.record().Failures()[0]
-		if s.Disk != want || (s.PowerCut != nil) != (want == metrics.PowerCutDisk) {
+		if s.Disk != want || (s.PowerCut != nil) != (want == failure.PowerCutDisk) {
 			t.Errorf("the disk is %s, want %s; the files are %+v", s.Disk, want, s.PowerCut)
 		}
 	}
@@ -281,7 +265,7 @@ func TestStoredFailureKeepsTheReproducerOfItsRequest(t *testing.T) {
 func outageAt(request string, known ...metrics.KnownFailure) metrics.Record {
 	outage := metrics.Symptom{
 		Checker: metrics.RecoveryTimeCheck, Signature: "outage: no response", Title: "It does not recover",
-		Scope: metrics.Scope{Request: request}, Interruption: &metrics.Interruption{Request: request, Outcome: "request lost"},
+		Scope: metrics.Scope{Request: failure.Request(request)}, Interruption: &metrics.Interruption{Request: request, Outcome: "request lost"},
 	}
 	finding := metrics.Finding{Checker: outage.Checker, Verdict: metrics.Fail, Gating: true}
 	r := metrics.Record{Cycle: 1, Verdict: metrics.Fail, Findings: []metrics.Finding{finding}, Symptoms: []metrics.Symptom{outage}}
@@ -311,7 +295,7 @@ func TestOwnRequestIsOnlyACandidateBesideAWorkersHit(t *testing.T) {
 	b.byWorker().loseResponse().FaultWindows[1].Requests[0].From = workerNode
 	const atTake = "worker → db: INSERT INTO take"
 	r := b.undoneRecord()
-	for want, n := range map[string]metrics.Narrowing{
+	for want, n := range map[failure.Request]metrics.Narrowing{
 		"":       {},
 		atTake:   {Guilty: []metrics.Interruption{{Request: atTake}}, Harmless: []string{atCredit}},
 		atCredit: {Harmless: []string{atCredit, atTake}},

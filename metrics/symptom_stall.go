@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/metrics/failure"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/model"
 )
@@ -35,7 +36,7 @@ func stallOf(m *model.Model, v history.Invariant, loss model.Loss) *Stall {
 			"%s went quiet at %.3f: none of the %d operations %s since then was done",
 			nameWorkers(workers), undone[0].Returned.Seconds(), len(undone), v.Each)}
 	}
-	if len(workers) == 0 || lastCrash(m, loss.Seen) > loss.Lost[0].Invoked || diskAfter(faultsDuring(m, 0, loss.Seen)...) == FaultyDisk {
+	if len(workers) == 0 || lastCrash(m, loss.Seen) > loss.Lost[0].Invoked || diskAfter(faultsDuring(m, 0, loss.Seen)...) == failure.FaultyDisk {
 		return nil
 	}
 	return &Stall{AtMS: Milliseconds(loss.Lost[0].Returned), Text: fmt.Sprintf(
@@ -90,7 +91,7 @@ var pendingState = regexp.MustCompile(`(?i)(?:^|:\s*")(pending|queued|waiting|sc
 // describePending turns a loss into undone work if the service still knows the operation. Its scope stays, which known entries name.
 func describePending(s *Symptom, v history.Invariant, loss model.Loss) {
 	broken, _ := v.Violation()
-	if state := pendingState.FindStringSubmatch(broken.Detail); state != nil && s.Disk == IntactDisk {
+	if state := pendingState.FindStringSubmatch(broken.Detail); state != nil && s.Disk == failure.IntactDisk {
 		s.Stall = &Stall{AtMS: s.Loss.AtMS, Text: fmt.Sprintf("never done: %s; the first is still %s", describeSpan(loss.Lost, loss.Kept), state[1])}
 		s.Loss = nil
 	}

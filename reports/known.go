@@ -71,7 +71,7 @@ func addKnownCases(suite *junitSuite, s metrics.Summary) {
 	sentences := known.Describe(s)
 	_, failures := known.Split(s.Failures)
 	for i, f := range failures {
-		suite.addSkipped("known: "+known.Name(f.Signature, f.Scope), sentences[i])
+		suite.addSkipped("known: "+known.Name(f.ID()), sentences[i])
 	}
 	for _, sentence := range known.Unmatched(s) {
 		suite.Out += "a known failure " + printable(sentence) + "\n"

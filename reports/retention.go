@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"chaosctl/metrics"
+	"chaosctl/metrics/failure"
 )
 
 // removedPrefix marks folders of campaigns that are being removed. They are removed later if that was interrupted.
@@ -63,8 +64,7 @@ func RemoveOldCampaigns(out string, remaining int, current string) error {
 // failureIdentity tells failures apart over campaigns. It errs on the side of too many, because that only keeps a campaign.
 type failureIdentity struct {
 	service, checker, gate string
-	signature              metrics.Signature
-	scope                  metrics.Scope
+	id                     failure.ID
 }
 
 // shownFailures holds the failures of the campaigns that stay.
@@ -80,7 +80,7 @@ func (shown shownFailures) add(dir string) bool {
 	s := metrics.Summarize(run.Facts, run.Records)
 	for _, f := range s.Failures {
 		if f.Verdict == metrics.Fail {
-			shown[failureIdentity{service: s.Service.Name, checker: f.Checker, signature: f.Signature, scope: f.Scope}] = true
+			shown[failureIdentity{service: s.Service.Name, checker: f.Checker, id: f.ID()}] = true
 		}
 	}
 	for _, g := range s.Gates {

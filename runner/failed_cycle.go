@@ -3,7 +3,6 @@ package runner
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"chaosctl/metrics"
 	"chaosctl/runner/event"
@@ -21,7 +20,7 @@ func (r *run) handleFailure(record metrics.Record) {
 		if job != nil {
 			r.submit(job)
 		}
-	case r.options.Reduce == nil || !mayAllBeKnown(r.plan, record):
+	case r.options.Reduce == nil || !metrics.MayAllBeKnown(r.plan.Known, record):
 		if !r.isStopping() {
 			r.lastJob = job
 		}
@@ -38,10 +37,6 @@ func (r *run) handleFailure(record metrics.Record) {
 
 func (r *run) failFast(record metrics.Record) {
 	r.end(&event.StopReason{Code: event.FailedFast, Message: fmt.Sprintf("cycle %d failed", record.Cycle)})
-}
-
-func mayAllBeKnown(p *Plan, record metrics.Record) bool {
-	return !slices.ContainsFunc(record.Failures(), func(s metrics.Symptom) bool { return len(metrics.SuspectedKnown(p.Known, record, s)) == 0 })
 }
 
 // finishJobs runs the job of the cycle that has ended the campaign. Then it summarizes the records again, with their diagnoses.

@@ -118,7 +118,7 @@ func bugReport(f *campaign.Failure, a *archive.Archive) (reports.BugReport, erro
 	}
 	kernel, _ := host.KernelVersion() // the report then lacks it
 	r := reports.BugReport{
-		Title: file.Scope().Heading(file.Title),
+		Title: file.ID().Heading(file.Title),
 		Facts: [][2]string{
 			{"Service", metrics.Service{Name: file.System.Name, Version: file.System.Version}.String()},
 			{"Found by", cmp.Or(example.WrittenBy, "an unknown build of chaosctl")},

@@ -7,7 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics"
+	"chaosctl/metrics/failure"
 	"chaosctl/metrics/harshness"
 )
 
@@ -67,6 +69,17 @@ func Smallest(f metrics.Failure) metrics.Failure {
 	return f
 }
 
+// String returns the line of a problem in all reports. It may have control characters.
+func (p Problem) String() string {
+	if p.Interruption != nil {
+		return p.Title + " " + p.Interruption.String()
+	}
+	if faults := p.DescribeFaults(); faults != "" {
+		return p.Title + ", " + faults
+	}
+	return p.Title
+}
+
 // DescribeFaults returns a text such as "after kill". It names no cause that has not been shown.
 func (p Problem) DescribeFaults() string {
 	const most = 3
@@ -92,8 +105,8 @@ func (p Problem) DescribeFaults() string {
 // OtherRequests returns the guilty requests besides that of the example.
 func (p Problem) OtherRequests() (requests []string) {
 	for _, f := range p.Failures[1:] {
-		if f.Request != "" && f.Request != p.Failures[0].Request && !slices.Contains(requests, f.Request) {
-			requests = append(requests, f.Request)
+		if f.Request != "" && f.Request != p.Failures[0].Request {
+			requests = each.AppendNew(requests, string(f.Request))
 		}
 	}
 	return requests
@@ -120,24 +133,24 @@ func isRepeatedBy(mild, harsh metrics.Failure) bool {
 	if isSameCrash(mild, harsh) {
 		return true
 	}
-	if mild.Signature == "" || !mild.Signature.Matches(harsh.Signature) {
-		return false
-	}
+	relation := mild.ID().Compare(harsh.ID())
 	needsNoFault := mild.Cause.Shown && len(mild.Cause.Faults) == 0
 	switch {
-	case needsNoFault && harsh.Request != "" && mild.Overlaps(metrics.Scope{Operation: harsh.Operation}):
+	case mild.Signature == "" || relation.Has(failure.OtherSignature):
+		return false
+	case needsNoFault && harsh.Request != "" && !relation.Has(failure.OtherOperation):
 		return true
-	case mild.Request != "" || harsh.Request != "":
-		return mild.Request == harsh.Request || commits(mild.Request, harsh.Request) || commits(harsh.Request, mild.Request)
-	case !mild.Overlaps(metrics.Scope{Role: harsh.Role}):
+	case mild.Request != "" || harsh.Request != "": // one handler of errors usually covers a write and its commit
+		return mild.Request == harsh.Request || mild.Request.Commits(harsh.Request) || harsh.Request.Commits(mild.Request)
+	case relation.Has(failure.OtherRole):
 		return false
 	case harsh.Role != "" && needsNoFault:
 		return true
 	case mild.Operation != harsh.Operation:
 		return slices.Equal(mild.Cause.Faults, harsh.Cause.Faults) || !harsh.Cause.Shown || !mild.Cause.Shown
-	case mild.Writes != "" && harsh.Writes != "" && mild.Writes != harsh.Writes:
+	case relation.Has(failure.OtherWrites):
 		return slices.Equal(mild.Cause.Faults, harsh.Cause.Faults) || !harsh.Cause.Shown
-	case harsh.Cause.Disk == metrics.FaultyDisk && len(harsh.Cause.Faults) == 1 && happensAtKill(mild):
+	case harsh.Cause.Disk == failure.FaultyDisk && len(harsh.Cause.Faults) == 1 && happensAtKill(mild):
 		return true // a node may exit at a disk error, and no trial has compared that with a kill
 	case harsh.Cause.Mildest:
 		return harsh.Cause.Disk == mild.Cause.Disk
@@ -148,32 +161,19 @@ func isRepeatedBy(mild, harsh metrics.Failure) bool {
 // isSameCrash reports whether two crashes are at one request, whatever their messages. With an own function, they may also be at
 // different requests of a link, and one of them may lack its request.
 func isSameCrash(a, b metrics.Failure) bool {
-	pattern := a.Signature.WithAnyMessage()
-	if pattern == a.Signature || pattern != b.Signature.WithAnyMessage() || a.Request == "" && b.Request == "" {
+	if !a.Signature.IsCrash() || a.Signature.WithAnyMessage() != b.Signature.WithAnyMessage() || a.Request == "" && b.Request == "" {
 		return false
 	}
-	hasFunction := strings.HasSuffix(string(pattern), ")")
-	linkOfA, _, _ := strings.Cut(a.Request, ": ")
-	linkOfB, _, _ := strings.Cut(b.Request, ": ")
-	return a.Request == b.Request || hasFunction && (linkOfA == linkOfB || a.Request == "" || b.Request == "")
-}
-
-// commits reports whether a request is the commit after another one. One handler of errors usually covers both.
-func commits(commit, write string) bool {
-	link, name, _ := strings.Cut(write, ": ")
-	return write != "" && strings.HasPrefix(commit, link+": ") && strings.HasSuffix(commit, " after "+name)
+	return a.Request == b.Request || a.Signature.HasFrame() && (a.Request == "" || a.Request.WholeLink().Overlaps(b.Request))
 }
 
 // joinWider joins the failures that share an entry: they happen at so many requests that their link or their operation is to blame.
 func joinWider(groups [][]metrics.Failure) [][]metrics.Failure {
-	var entries []metrics.KnownFailure
-	for _, group := range groups {
-		entries = append(entries, entriesOf(group)...)
-	}
+	entries := entriesOf(slices.Concat(groups...))
 	return merge(groups, func(a, b metrics.Failure) bool {
 		return a.Request != "" && b.Request != "" && slices.ContainsFunc(entries, func(k metrics.KnownFailure) bool {
 			accepts := func(f metrics.Failure) bool {
-				return k.Signature == f.Signature.WithAnyMessage() && k.Names(metrics.Symptom{Signature: f.Signature, Scope: f.Scope})
+				return k.Signature == f.Signature.WithAnyMessage() && k.ID().Is(f.ID(), failure.Covering)
 			}
 			return k.Request != "" && accepts(a) && accepts(b)
 		})
@@ -191,7 +191,7 @@ func areBrokenTogether(a, b metrics.Failure) bool {
 	if a.Request != "" || b.Request != "" {
 		return isOfOneKind && shareCycle && a.Request == b.Request
 	}
-	return isOfOneKind && shareCycle && slices.Equal(a.Cause.Faults, b.Cause.Faults) && a.Overlaps(metrics.Scope{Role: b.Role})
+	return isOfOneKind && shareCycle && slices.Equal(a.Cause.Faults, b.Cause.Faults) && !a.ID().Compare(b.ID()).Has(failure.OtherRole)
 }
 
 // shareHint reports whether one statement would explain two failures, such as the refusals after a failed write and after a failed sync.
@@ -199,9 +199,7 @@ func shareHint(a, b metrics.Failure) bool {
 	return a.Hint != "" && a.Hint == b.Hint && a.Checker == b.Checker && a.Request == b.Request
 }
 
-func isInvariant(f metrics.Failure) bool {
-	return f.Signature == metrics.Signature("invariant: "+f.Checker)
-}
+func isInvariant(f metrics.Failure) bool { return f.Signature == failure.OfInvariant(f.Checker) }
 
 // titleOf returns the title of a group of failures. It does not mention the disk, which DescribeFaults does.
 func titleOf(group []metrics.Failure) string {
@@ -215,14 +213,14 @@ func titleOf(group []metrics.Failure) string {
 			operations = append(operations, f.Operation)
 		}
 	}
-	if slices.Contains(operations, metrics.AllOperations) {
+	if slices.Contains(operations, failure.AllOperations) {
 		operations = nil
 	}
 	title := cmp.Or(plainTitle(first), first.Checker+" failed")
 	switch {
 	case len(invariants) < 2:
 	case first.Interruption != nil && first.Interruption.Operation != "":
-		title = first.Interruption.Operation + " breaks " + strings.Join(invariants, ", ")
+		title = failure.Operation(first.Interruption.Operation) + failure.Breaks + strings.Join(invariants, ", ")
 	default:
 		title = "The invariants " + strings.Join(invariants, ", ") + " are broken"
 	}

@@ -7,6 +7,7 @@ import (
 
 	"chaosctl/metrics"
 	"chaosctl/metrics/check"
+	"chaosctl/metrics/failure"
 	"chaosctl/metrics/history"
 )
 
@@ -36,7 +37,7 @@ type Timeline struct {
 // AddNeeds takes the failures of the cycle's campaign.
 func (t *Timeline) AddNeeds(failures []metrics.Failure) {
 	for _, f := range failures {
-		if len(t.Failures) > 0 && t.Needs == nil && f.Signature == t.Failures[0].Signature && f.Overlaps(t.Failures[0].Scope) {
+		if len(t.Failures) > 0 && t.Needs == nil && f.ID().Is(t.Failures[0].ID(), failure.Overlapping) {
 			t.Needs = f.Needs
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"chaosctl/metrics"
+	"chaosctl/metrics/failure"
 )
 
 // occurrence is one failure of one cycle.
@@ -28,7 +29,7 @@ func (b *backlog) add(o *occurrence) bool {
 	open := 0
 	for _, other := range b.all {
 		switch {
-		case !other.symptom.Signature.Matches(o.symptom.Signature) || !other.symptom.Overlaps(o.symptom.Scope):
+		case !other.symptom.ID().Is(o.symptom.ID(), failure.Alike):
 		case (other.symptom.Request == "") != (o.symptom.Request == ""):
 		case other.record.FaultSpec == o.record.FaultSpec:
 			return false

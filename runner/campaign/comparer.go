@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"chaosctl/metrics"
+	"chaosctl/metrics/failure"
 	"chaosctl/runner"
 	"chaosctl/runner/event"
 	"chaosctl/runner/repeat"
@@ -40,7 +41,7 @@ func (c *comparer) compare(one reproducer.Case, l minimize.Limits) (minimize.Tri
 		if !isValid {
 			break
 		}
-		plan.Repeat.Scope = c.scope()
+		plan.Repeat.Scope = c.wanted().Scope
 		c.trials++
 		_, e := c.run(plan, one, rest, deadline)
 		c.add(one, e)
@@ -80,18 +81,18 @@ func (c *comparer) hasLookedFor(r metrics.Record) bool {
 	return !r.Interrupted && isConclusive
 }
 
-// scope returns the scope that the failure must have in a trial. After a power cut, the age of the lost writes may differ: they count
+// wanted returns the ID that the failure must have in a trial. After a power cut, the age of the lost writes may differ: they count
 // as old if a harmless kill came in between.
-func (c *comparer) scope() metrics.Scope {
-	scope := c.symptom.Scope
-	if scope.Disk == metrics.PowerCutDisk {
-		scope.Writes = ""
+func (c *comparer) wanted() failure.ID {
+	id := c.symptom.ID()
+	if id.Disk == failure.PowerCutDisk {
+		id.Writes = ""
 	}
-	return scope
+	return id
 }
 
 func (c *comparer) find(r metrics.Record) (metrics.Symptom, bool) {
-	s, isFound := repeat.Find(r, c.symptom.Signature, c.scope())
+	s, isFound := repeat.Find(r, c.wanted())
 	return s, isFound && c.mayBeAtRequestOf(s)
 }
 
@@ -104,7 +105,7 @@ func (c *comparer) mayBeAtRequestOf(trial metrics.Symptom) bool {
 	case own.Interruption == nil && len(own.Candidates) == 0:
 		return trial.Request == "" || trial.IsUnlinked
 	}
-	return trial.Overlaps(metrics.Scope{Request: own.Request})
+	return trial.Request.Overlaps(own.Request)
 }
 
 // firstFailure returns zero values if the case has not failed.

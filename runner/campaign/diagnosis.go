@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"chaosctl/faults/fault"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/harshness"
 	"chaosctl/reports"
@@ -55,7 +56,9 @@ func (d *diagnoser) testKnown(entries []metrics.KnownFailure, hasAppeared func(m
 	isNamed := func(c reproducer.Case, position int) bool {
 		f := c.Faults()[position]
 		kinds := d.kindsOf(f.String())
-		return slices.ContainsFunc(entries, func(k metrics.KnownFailure) bool { return sharesOne(k.Faults, kinds) && d.mayHit(f, k.Role) })
+		return slices.ContainsFunc(entries, func(k metrics.KnownFailure) bool {
+			return len(each.Intersect(k.Faults, kinds)) > 0 && d.mayHit(f, k.Role)
+		})
 	}
 	// Build the chain without the named faults. A named power cut first becomes a kill, because the other faults may need a restart
 	// to show their damage. That kill stays unless an entry names it too. The positions in whole and restarting are the same.
@@ -105,10 +108,6 @@ func (d *diagnoser) kindsOf(text string) []string {
 	return kinds
 }
 
-func sharesOne(a, b []string) bool {
-	return slices.ContainsFunc(a, func(name string) bool { return slices.Contains(b, name) })
-}
-
 // killsForRace is how many cycles with a kill must pass before a power cut is blamed for a failure that is no loss and has no message.
 // Such a failure often needs a request in flight, and a single kill may miss that by chance.
 const killsForRace = 9
@@ -152,7 +151,7 @@ func (d *diagnoser) findCause(isThorough bool) error {
 	}
 	own.Cause.Schedule = d.brief(d.suspected)
 	d.diagnosis.Cases = []metrics.Symptom{own}
-	d.diagnosis.Hint = hintFor(d.record, own)
+	d.diagnosis.Hint = findingOf(d.record, own).Hint
 	milder, isMildest, _ := minimize.Soften(d.suspected, isThorough, options)
 	smallest := d.suspected
 	for _, c := range milder {
@@ -231,7 +230,7 @@ func (d *diagnoser) storeEvidence(smallest reproducer.Case) error {
 	if e.Record == nil {
 		return nil
 	}
-	d.diagnosis.Hint = hintFor(*e.Record, s)
+	d.diagnosis.Hint = findingOf(*e.Record, s).Hint
 	p := d.failure.Plan
 	folder := nextTrialFolder(p.Dir)
 	dir := filepath.Join(p.Dir, folder)
@@ -266,8 +265,6 @@ func (d *diagnoser) adopt(m Minimized, e evidence) error {
 	}
 	return d.storeEvidence(smallest)
 }
-
-func hintFor(r metrics.Record, s metrics.Symptom) string { return findingOf(r, s).Hint }
 
 // findingOf returns the finding of the checker that has seen a symptom, or the zero value.
 func findingOf(r metrics.Record, s metrics.Symptom) metrics.Finding {

@@ -99,7 +99,7 @@ func selectSymptom(p *Plan, s Selection) (metrics.Record, metrics.Symptom, error
 func exampleOf(p *Plan, f metrics.Failure) (_ metrics.Record, _ metrics.Symptom, isFound bool) {
 	r := recordOf(p.Dir, f.Schedule, f.Cycle)
 	for _, s := range r.Failures() {
-		if s.Signature == f.Signature && s.Scope == f.Scope {
+		if s.ID() == f.ID() {
 			return r, s, true
 		}
 	}
@@ -108,7 +108,7 @@ func exampleOf(p *Plan, f metrics.Failure) (_ metrics.Record, _ metrics.Symptom,
 
 // hasCheck reports whether a checker, if one is named, saw a failure or one of its consequences.
 func hasCheck(s metrics.Symptom, checker string) bool {
-	return checker == "" || s.Checker == checker || slices.Contains(s.Following, checker)
+	return checker == "" || s.Covers(checker)
 }
 
 // newFailure derives a case from the stored evidence, without any trial.
@@ -165,7 +165,7 @@ func newFailure(p *Plan, r metrics.Record, s metrics.Symptom) (*Failure, error) 
 }
 
 func countStored(r metrics.Record, s metrics.Symptom) minimize.Trial {
-	if found, isSame := repeat.Find(r, s.Signature, s.Scope); isSame && found.Overlaps(metrics.Scope{Request: s.Request}) {
+	if found, isSame := repeat.Find(r, s.ID()); isSame && found.Request.Overlaps(s.Request) {
 		return minimize.Trial{Failed: 1, Cycles: 1}
 	}
 	if r.Interrupted {

@@ -7,6 +7,7 @@ import (
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
 	"chaosctl/metrics"
+	"chaosctl/metrics/failure"
 	"chaosctl/runner"
 	"chaosctl/runner/catalog"
 )
@@ -20,7 +21,8 @@ func knownFailures(r runner.Registry, service system.Kind, files []string) (all 
 	}
 	for _, entry := range slices.Concat(service.Known, given) {
 		k := metrics.KnownFailure{Signature: metrics.Signature(entry.Signature), Note: entry.Note}
-		k.Scope = metrics.Scope{Disk: entry.Disk, Writes: entry.Writes, Operation: entry.Operation, Request: entry.Request, Role: entry.Role}
+		k.Scope = metrics.Scope{Disk: entry.Disk, Writes: entry.Writes, Operation: entry.Operation, Role: entry.Role}
+		k.Request = failure.Request(entry.Request)
 		for _, name := range entry.Faults {
 			f, err := fault.Parse(r.FaultsFor(service), name)
 			if err == nil {
@@ -31,10 +33,7 @@ func knownFailures(r runner.Registry, service system.Kind, files []string) (all 
 			k.Faults = append(k.Faults, name)
 		}
 		k.Faults = slices.Compact(slices.Sorted(slices.Values(k.Faults)))
-		isSame := func(other metrics.KnownFailure) bool {
-			return other.Signature == k.Signature && other.Scope == k.Scope && slices.Equal(other.Faults, k.Faults)
-		}
-		if !slices.ContainsFunc(all, isSame) {
+		if !slices.ContainsFunc(all, k.Equals) {
 			all = append(all, k)
 		}
 	}

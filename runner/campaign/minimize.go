@@ -98,7 +98,7 @@ func (r *trialRunner) minimize(run func(*runner.Trial), stop <-chan struct{}) (m
 	r.Stop = stop
 	result, err := minimize.Run(f.starts(), minimize.Options{Kinds: f.Plan.Registry.Faults, Cycles: r.Cycles, Try: r.try})
 	m = Minimized{
-		Check: f.Check(), Title: f.File.Scope().Heading(f.File.Title), Signature: string(f.File.Signature),
+		Check: f.Check(), Title: f.File.ID().Heading(f.File.Title), Signature: string(f.File.Signature),
 		Original:  f.Original.Plus(r.totals[f.Original.Key()]),
 		unchanged: f.Best.Plus(r.totals[f.Best.Key()]),
 		Smallest:  result.Smallest, Complete: result.Complete, Trials: r.trials, StopReason: r.stopReason,

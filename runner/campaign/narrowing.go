@@ -98,8 +98,7 @@ func (f *requestFacts) learn(r metrics.Record, signature metrics.Signature) {
 // request would stay open for ever, and keep each other bug of the application from getting its own request.
 func (f *requestFacts) learnFromCrashes(r metrics.Record) {
 	for _, s := range r.Symptoms {
-		isCrash := s.Signature.WithAnyMessage() != s.Signature
-		if !isCrash || s.Interruption == nil {
+		if !s.Signature.IsCrash() || s.Interruption == nil {
 			continue
 		}
 		for _, outcome := range reproducer.LossOutcomes() {
@@ -245,7 +244,7 @@ func (n *narrower) controlFor(w history.FaultWindow) (reproducer.Case, error) {
 // needsNarrowing reports whether a failure has candidates, or an entry for a request may yet accept it. A failure that shows another
 // guilty request may also decide between the candidates of earlier cycles.
 func (r *reducer) needsNarrowing(record metrics.Record, s metrics.Symptom) bool {
-	if facts := r.facts[s.Signature.WithAnyMessage()]; facts != nil && s.Interruption != nil && !s.IsUnlinked && !facts.isGuilty(s.Request) {
+	if facts := r.facts[s.Signature.WithAnyMessage()]; facts != nil && s.Interruption != nil && !s.IsUnlinked && !facts.isGuilty(string(s.Request)) {
 		return true
 	}
 	mayBeAtRequest := len(s.Candidates) > 0 || len(r.entriesForRequests(s)) > 0

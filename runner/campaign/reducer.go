@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"chaosctl/metrics"
+	"chaosctl/metrics/failure"
 	"chaosctl/reports"
 	"chaosctl/runner"
 	"chaosctl/runner/cycle"
@@ -127,7 +128,7 @@ func (r *reducer) needsTrials(o *occurrence) bool {
 		return isOfTrial
 	}
 	hasUnsynced := slices.ContainsFunc(o.record.Symptoms, func(s metrics.Symptom) bool { return s.PowerCut != nil })
-	blamesSync := hasUnsynced || s.Disk == metrics.PowerCutDisk
+	blamesSync := hasUnsynced || s.Disk == failure.PowerCutDisk
 	return !isRegression && (r.plan.Search != nil || len(o.record.FaultWindows) > 1 || blamesSync)
 }
 

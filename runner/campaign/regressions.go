@@ -117,7 +117,7 @@ func taskOf(file reproducer.File, c reproducer.Case, p *runner.Plan) (repeat.Tas
 		return task, err
 	}
 	task.Signature = file.Signature
-	task.Scope = file.Scope()
+	task.Scope = file.ID().Scope
 	task.Checker = file.Checker
 	task.Claim.Guarantees = file.Promised.Guarantees
 	task.Rate = file.Rate()

@@ -13,6 +13,7 @@ import (
 
 	"chaosctl/internal/input/secret"
 	"chaosctl/metrics"
+	"chaosctl/metrics/failure"
 	"chaosctl/runner"
 	"chaosctl/runner/catalog"
 	"chaosctl/runner/repeat"
@@ -131,7 +132,7 @@ func (f *Failure) repeatIn(p *Plan, user Request) error {
 	task.MinPasses = repeat.MinReplayPasses
 	task.MaxTries = user.Cycles
 	if p.Place.IsDisposable() {
-		task.Variations = variationsOf(f.File, f.Best.Variations(p.Registry.Faults, f.File.Request), task, p.Plan)
+		task.Variations = variationsOf(f.File, f.Best.Variations(p.Registry.Faults, string(f.File.Request)), task, p.Plan)
 		addReadings(&task, f.File, f.Best.Case, p, task.Needed())
 	} else {
 		task.MaxTries = max(user.Cycles, 1)
@@ -162,9 +163,7 @@ func (f *Failure) repeatIn(p *Plan, user Request) error {
 
 // otherKnown returns the known failures without this one.
 func (f *Failure) otherKnown(known []metrics.KnownFailure) []metrics.KnownFailure {
-	return slices.DeleteFunc(slices.Clone(known), func(k metrics.KnownFailure) bool {
-		return k.Signature.Matches(f.File.Signature) && k.Overlaps(metrics.Scope{Request: f.File.Request})
-	})
+	return slices.DeleteFunc(slices.Clone(known), func(k metrics.KnownFailure) bool { return k.ID().Is(f.File.ID(), failure.AtOneRequest) })
 }
 
 func describeProgram(p *Plan) string {

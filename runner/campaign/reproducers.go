@@ -7,6 +7,7 @@ import (
 
 	"chaosctl/internal/input/faultexpr"
 	"chaosctl/metrics"
+	"chaosctl/metrics/failure"
 	"chaosctl/metrics/harshness"
 	"chaosctl/metrics/history"
 	"chaosctl/reports"
@@ -18,7 +19,7 @@ import (
 const knownPrefix = "known-"
 
 func reproducerPath(dir string, r metrics.Record, s metrics.Symptom) string {
-	name := reproducer.Name(s.Signature, s.Scope)
+	name := reproducer.Name(s.ID())
 	if metrics.IsKnown(r, s) {
 		name = knownPrefix + name
 	}
@@ -28,14 +29,14 @@ func reproducerPath(dir string, r metrics.Record, s metrics.Symptom) string {
 // addReproducers gives each failure of a summary its file. A problem becomes a note, because the verdict stands without the files.
 func addReproducers(p *Plan, s *metrics.Summary) {
 	hasFailed := false
-	for i, failure := range s.Failures {
-		if failure.Verdict != metrics.Fail {
+	for i, failed := range s.Failures {
+		if failed.Verdict != metrics.Fail {
 			continue
 		}
 		hasFailed = true
-		path, err := reproducerFor(p, s, failure)
+		path, err := reproducerFor(p, s, failed)
 		if err != nil {
-			s.Notes = append(s.Notes, fmt.Sprintf("cycle %d has no reproducer: %v", failure.Cycle, err))
+			s.Notes = append(s.Notes, fmt.Sprintf("cycle %d has no reproducer: %v", failed.Cycle, err))
 			continue
 		}
 		s.Failures[i].Reproducer = path
@@ -51,20 +52,20 @@ func addReproducers(p *Plan, s *metrics.Summary) {
 }
 
 // reproducerFor returns the file that has brought a failure back, or that the search has reduced. Otherwise it writes one.
-func reproducerFor(p *Plan, s *metrics.Summary, failure metrics.Failure) (path string, err error) {
-	if p.replayed.file != "" && p.Repeat.Signature.Matches(failure.Signature) && p.Repeat.Scope.Overlaps(failure.Scope) {
+func reproducerFor(p *Plan, s *metrics.Summary, failed metrics.Failure) (path string, err error) {
+	if p.replayed.file != "" && p.Repeat.ID().Is(failed.ID(), failure.Alike) {
 		return p.replayed.file, nil
 	}
 	for _, r := range s.Regressions {
-		if r.Outcome == metrics.SameFailure && r.Signature.Matches(failure.Signature) {
+		if r.Outcome == metrics.SameFailure && r.Signature.Matches(failed.Signature) {
 			path := filepath.Join(p.Service.Regressions, r.Reproducer)
 			test, _ := reproducer.Read(path) // it has just run
-			if test.Scope().Overlaps(failure.Scope) {
+			if test.ID().Is(failed.ID(), failure.Alike|failure.OtherSignature) {
 				return path, nil
 			}
 		}
 	}
-	record, symptom, isFound := exampleOf(p, failure)
+	record, symptom, isFound := exampleOf(p, failed)
 	if !isFound {
 		return "", ErrNoFailure
 	}

@@ -12,6 +12,7 @@ import (
 
 	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics"
+	"chaosctl/metrics/failure"
 	"chaosctl/reports"
 	"chaosctl/runner"
 	"chaosctl/runner/cycle"
@@ -55,7 +56,7 @@ func newTrialRunner(f *Failure, o MinimizeOptions) *trialRunner {
 		totals: map[string]minimize.Trial{}, failed: map[string]evidence{},
 	}
 	// A search may begin to minimize two failures at the same time.
-	hash := strings.TrimSuffix(reproducer.Name(f.File.Signature, f.File.Scope()), reproducer.Extension)
+	hash := strings.TrimSuffix(reproducer.Name(f.File.ID()), reproducer.Extension)
 	r.system.ID = r.began.UTC().Format(folderTime) + "-" + hash[strings.LastIndex(hash, "-")+1:]
 	r.system.Dir = filepath.Join(f.Plan.Dir, minimizedFolder, r.system.ID)
 	if !f.isNew {
@@ -124,7 +125,7 @@ func (r *trialRunner) plan(c reproducer.Case, tries int) (_ *runner.Plan, isVali
 	if err != nil {
 		return nil, false
 	}
-	task, err := taskOf(reproducer.File{Signature: r.failure.File.Signature, CutOn: r.failure.File.CutOn}.WithScope(r.failure.File.Scope()), c, plan)
+	task, err := taskOf(reproducer.File{Signature: r.failure.File.Signature, CutOn: r.failure.File.CutOn}.WithScope(r.failure.File.ID().Scope), c, plan)
 	task.IsMeasurement = true
 	task.NeedsContained = c.Schedule().Coverage().Contained
 	task.MaxTries = tries
@@ -173,10 +174,10 @@ func (r *trialRunner) run(plan *runner.Plan, c reproducer.Case, l minimize.Limit
 // isWanted reports whether a failure with the same signature counts. A loss may turn out to need less harm to the disk, but it must not
 // shrink into a known failure, or into another one of its campaign.
 func (f *Failure) isWanted(r metrics.Record, s metrics.Symptom) bool {
-	isMilder := s.Disk == metrics.IntactDisk || f.File.Disk == metrics.FaultyDisk
+	isMilder := s.Disk == failure.IntactDisk || f.File.Disk == failure.FaultyDisk
 	isNewMilderForm := isMilder && !slices.Contains(f.otherDisks, s.Disk)
 	keepsDisk := f.File.Disk == "" || s.Disk == "" || s.Disk == f.File.Disk || isNewMilderForm
-	return keepsDisk && s.Overlaps(metrics.Scope{Request: f.File.Request}) && !metrics.IsKnown(r, s) && hasCheck(s, f.check)
+	return keepsDisk && s.Request.Overlaps(f.File.Request) && !metrics.IsKnown(r, s) && hasCheck(s, f.check)
 }
 
 // perTry returns how long a try of the trial took on average.
@@ -208,7 +209,7 @@ func (e evidence) store(dir, systemFile string, file reproducer.File) error {
 	}
 	summary := runner.Summarize(e.plan, e.began, records)
 	for i, f := range summary.Failures {
-		if f.Signature.Matches(file.Signature) && f.Overlaps(file.Scope()) {
+		if f.ID().Is(file.ID(), failure.Alike) {
 			summary.Failures[i].Reproducer = file.Path
 			summary.Failures[i].Needs = file.Needs
 		}

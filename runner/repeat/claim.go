@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"chaosctl/metrics"
+	"chaosctl/metrics/failure"
 	"chaosctl/metrics/history"
 )
 
@@ -51,9 +52,10 @@ func ClaimOf(r metrics.Record, s metrics.Symptom, copies int, maxRecovery time.D
 	if s.Checker == metrics.RecoveryTimeCheck {
 		c.MaxRecovery = maxRecovery
 	}
-	switch served := livenessOf(r).Served; {
-	case s.Checker == metrics.RecoveryTimeCheck && slices.Contains(served, s.Operation):
-		c.Operations = []string{s.Operation}
+	served := livenessOf(r).Served
+	switch own := slices.IndexFunc(served, func(name string) bool { return failure.Operation(name) == s.Operation }); {
+	case s.Checker == metrics.RecoveryTimeCheck && own >= 0:
+		c.Operations = []string{served[own]}
 	case r.Family == history.Applications: // any of them may be the cause
 		c.Operations = served
 	}
@@ -112,7 +114,7 @@ func (t Task) unserved(r metrics.Record) string {
 			return other.Operation == u.Operation && other.Cause == history.RefusedByLoad
 		})
 		mayHaveFailed := len(l.Declined) == len(l.Served) || t.Scope.Operation == "" && !u.Listed
-		if u.Operation == t.Scope.Operation || mayHaveFailed && !isSoldOut {
+		if failure.Operation(u.Operation) == t.Scope.Operation || mayHaveFailed && !isSoldOut {
 			return fmt.Sprintf("it only refused the operation %q after the faults: %s", u.Operation, u.Error)
 		}
 	}

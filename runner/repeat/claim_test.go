@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"chaosctl/metrics"
+	"chaosctl/metrics/failure"
 	"chaosctl/metrics/history"
 )
 
@@ -26,7 +27,7 @@ func shopCycle() metrics.Record {
 }
 
 func loss() metrics.Symptom {
-	return metrics.Symptom{Checker: "kept", Scope: metrics.Scope{Disk: metrics.PowerCutDisk}}
+	return metrics.Symptom{Checker: "kept", Scope: metrics.Scope{Disk: failure.PowerCutDisk}}
 }
 
 func outage(operation string) metrics.Symptom {

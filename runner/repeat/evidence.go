@@ -5,39 +5,35 @@ import (
 	"fmt"
 	"slices"
 
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics"
+	"chaosctl/metrics/failure"
 	"chaosctl/metrics/history"
 )
 
-// Find returns the failure of a cycle that repeats one with a signature and a scope.
+// Find returns the failure of a cycle that repeats a wanted one, also under its former signature or that of a consequence.
 // It prefers one at the same request, but accepts others, because a change may have renamed that.
-func Find(r metrics.Record, signature metrics.Signature, scope metrics.Scope) (metrics.Symptom, bool) {
+func Find(r metrics.Record, wanted failure.ID) (metrics.Symptom, bool) {
 	failures := r.Failures()
-	sameRequest := slices.DeleteFunc(slices.Clone(failures), func(s metrics.Symptom) bool {
-		return !s.Overlaps(metrics.Scope{Request: scope.Request})
-	})
+	sameRequest := each.Filter(failures, func(s metrics.Symptom) bool { return s.Request.Overlaps(wanted.Request) })
 	for _, s := range slices.Concat(sameRequest, failures) {
-		hasSignature := s.Signature.Matches(signature) || slices.ContainsFunc(s.Aliases(), signature.Matches)
-		if hasSignature && includes(s.Scope, scope) {
+		hasAlias := s.Former != "" && wanted.Signature.Matches(s.Former) || slices.ContainsFunc(s.Absorbed, wanted.Signature.Matches)
+		accepted := failure.Alike | failure.OtherDisk | failure.OtherRole | failure.OtherRequest // the schedule decides these
+		if hasAlias {
+			accepted |= failure.OtherSignature
+		}
+		// A repeated fault may take old writes along with the newest, and a reproducer may call a surplus a loss.
+		if s.Writes == failure.OldWrites || s.Writes == failure.SurplusWrites {
+			accepted |= failure.OtherWrites
+		}
+		if s.Operation == failure.AllOperations {
+			accepted |= failure.OtherOperation
+		}
+		if s.ID().Is(wanted, accepted) {
 			return s, true
 		}
 	}
 	return metrics.Symptom{}, false
-}
-
-// includes reports whether a failure goes at least as far as another one. The schedule decides what happens to the disks, and a repeated
-// fault may take old writes along with the newest.
-func includes(seen, wanted metrics.Scope) bool {
-	seen.Disk = ""
-	seen.Role = ""
-	seen.Request = ""
-	if seen.Writes == metrics.OldWrites || seen.Writes == metrics.SurplusWrites { // a reproducer may call a surplus a loss
-		seen.Writes = ""
-	}
-	if seen.Operation == metrics.AllOperations {
-		seen.Operation = ""
-	}
-	return seen.Overlaps(wanted)
 }
 
 // HadEffect also accepts an action that began, and could not finish because a fault hit its node meanwhile. That may be the very bug.

@@ -98,8 +98,8 @@ func NewTallyOf(task Task, accepts func(metrics.Record, metrics.Symptom) bool) *
 	own.isBrief = task.MinPasses == 0 && !task.IsMeasurement
 	t := &Tally{task: task, variants: []*variant{own}}
 	t.find = func(r metrics.Record) (metrics.Symptom, bool) {
-		s, isFound := Find(r, task.Signature, task.Scope)
-		isOtherKnownOne := !s.Overlaps(metrics.Scope{Request: task.Scope.Request}) && metrics.IsKnown(r, s)
+		s, isFound := Find(r, task.ID())
+		isOtherKnownOne := !s.Request.Overlaps(task.Scope.Request) && metrics.IsKnown(r, s)
 		return s, isFound && !isOtherKnownOne && accepts(r, s)
 	}
 	for _, group := range task.Substitutes {

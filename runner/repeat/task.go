@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"chaosctl/metrics"
+	"chaosctl/metrics/failure"
 	"chaosctl/metrics/stats"
 )
 
@@ -48,6 +49,9 @@ type Task struct {
 	// Skipped is the result of a task that cannot run.
 	Skipped *metrics.Repetition `json:"skipped,omitempty"`
 }
+
+// ID returns the identity of its failure.
+func (t Task) ID() failure.ID { return failure.ID{Signature: t.Signature, Scope: t.Scope} }
 
 // Variation is a schedule that may show a failure which half a fix has made rare.
 type Variation struct {

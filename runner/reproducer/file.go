@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"chaosctl/metrics"
+	"chaosctl/metrics/failure"
 	"chaosctl/runner/repeat"
 )
 
@@ -22,7 +23,7 @@ type File struct {
 	Disk      string            `yaml:"disk,omitempty"`
 	Writes    string            `yaml:"writes,omitempty"`
 	Operation string            `yaml:"operation,omitempty"`
-	Request   string            `yaml:"request,omitempty"`
+	Request   failure.Request   `yaml:"request,omitempty"`
 	Role      string            `yaml:"role,omitempty"`
 	Checker   string            `yaml:"checker,omitempty"`
 	FoundIn   string            `yaml:"found_in,omitempty"`
@@ -88,9 +89,10 @@ type Settings struct {
 	Parallel      int            `yaml:"parallel,omitempty"`
 }
 
-// Scope narrows the signature. It may be empty.
-func (f File) Scope() metrics.Scope {
-	return metrics.Scope{Disk: f.Disk, Writes: f.Writes, Operation: f.Operation, Request: f.Request, Role: f.Role}
+// ID returns the identity of its failure.
+func (f File) ID() failure.ID {
+	scope := metrics.Scope{Disk: f.Disk, Writes: f.Writes, Operation: f.Operation, Request: f.Request, Role: f.Role}
+	return failure.ID{Signature: f.Signature, Scope: scope}
 }
 
 // WithScope returns the file with another scope.
@@ -112,8 +114,8 @@ const Extension = ".yaml"
 var word = regexp.MustCompile(`[a-z0-9]+`)
 
 // Name returns the name of the file for a failure: the first words of its signature, and a hash that tells similar ones apart.
-func Name(signature metrics.Signature, scope metrics.Scope) string {
-	heading := scope.Heading(string(signature))
+func Name(id failure.ID) string {
+	heading := id.Heading(string(id.Signature))
 	const maxWords = 24 // bytes, so that a command with the path fits on a line
 	name := ""
 	for _, w := range word.FindAllString(strings.ToLower(heading), -1) {
@@ -122,6 +124,6 @@ func Name(signature metrics.Signature, scope metrics.Scope) string {
 		}
 		name += w + "-"
 	}
-	sum := sha256.Sum256([]byte(heading + scope.Request + scope.Role))
+	sum := sha256.Sum256([]byte(heading + string(id.Request) + id.Role))
 	return fmt.Sprintf("%s%x%s", name, sum[:3], Extension)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"chaosctl/metrics"
+	"chaosctl/metrics/failure"
 	"chaosctl/runner/reproducer"
 	"chaosctl/test/support/needs"
 )
@@ -48,7 +49,7 @@ func TestAnyTextSurvives(t *testing.T) {
 			Weakened: true, Operation: text, Needs: []string{text},
 			System:   reproducer.System{Name: "kv", Set: map[string]string{"mode": text, "empty": ""}},
 			Settings: reproducer.Settings{MaxRecovery: new(time.Duration(0)), Rate: new(0.0), SettleTimeout: time.Minute, Threshold: 0.5},
-			Path:     filepath.Join(t.TempDir(), reproducer.Name(metrics.Signature(text), metrics.Scope{})),
+			Path:     filepath.Join(t.TempDir(), reproducer.Name(failure.ID{Signature: metrics.Signature(text)})),
 		}
 		if err := want.Write(); err != nil {
 			t.Fatal(err)

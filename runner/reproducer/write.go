@@ -32,7 +32,7 @@ func (f File) Write() error {
 func (f File) Text() (string, error) {
 	f.Version = version
 	text, err := yaml.MarshalWithOptions(f, yaml.IndentSequence(true),
-		yaml.CustomMarshaler(quote[string]), yaml.CustomMarshaler(quote[metrics.Signature]))
+		yaml.CustomMarshaler(quote[string]), yaml.CustomMarshaler(quote[metrics.Signature]), yaml.CustomMarshaler(quote[failure.Request]))
 	return header + string(text), err
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"chaosctl/metrics"
+	"chaosctl/metrics/failure"
 )
 
 // maxAvoidance is the highest probability of avoiding a kind. A kind that always repeats a failure still gets some cycles, because
@@ -16,7 +17,7 @@ type suspect struct{ workload, kind string }
 
 // repeatCounts says how often each kind was in a cycle that only repeated a failure.
 type repeatCounts struct {
-	failures        []metrics.Symptom
+	failures        []failure.ID
 	suspects        []suspect
 	cycles, repeats map[suspect]int
 }
@@ -29,11 +30,9 @@ func newRepeatCounts() repeatCounts {
 func (c *repeatCounts) add(workload string, r metrics.Record) (isRepeat bool) {
 	isRepeat = r.Verdict == metrics.Fail
 	for _, s := range r.Failures() {
-		isSame := func(other metrics.Symptom) bool {
-			return s.Signature.Matches(other.Signature) && s.Overlaps(metrics.Scope{Request: other.Request})
-		}
+		isSame := func(other failure.ID) bool { return s.ID().Is(other, failure.AtOneRequest) }
 		if !slices.ContainsFunc(c.failures, isSame) && !metrics.HasOnlyKnownFailures(r) {
-			c.failures = append(c.failures, metrics.Symptom{Signature: s.Signature, Scope: s.Scope})
+			c.failures = append(c.failures, s.ID())
 			isRepeat = false
 		}
 	}

@@ -68,7 +68,7 @@ func conditions(k metrics.KnownFailure) (all []string) {
 		all = append(all, "operation: "+strconv.Quote(k.Operation))
 	}
 	if k.Request != "" {
-		all = append(all, "request: "+strconv.Quote(k.Request))
+		all = append(all, "request: "+strconv.Quote(string(k.Request)))
 	}
 	if k.Role != "" {
 		all = append(all, "role: "+role(k.Role))

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"chaosctl/metrics"
+	"chaosctl/metrics/failure"
 )
 
 // Split separates the known failures from the others.
@@ -51,7 +52,7 @@ func Unmatched(s metrics.Summary) (sentences []string) {
 		case len(k.Narrower) > 0:
 			sentences = append(sentences, fmt.Sprintf("covers %d different failures: %s", len(k.Narrower), k.Signature))
 		case k.Cycles == 0:
-			text := "did not appear: " + Name(k.Signature, k.Scope)
+			text := "did not appear: " + Name(k.ID())
 			if len(k.Faults) > 0 {
 				text += " " + list(k.Faults)
 			}
@@ -62,13 +63,13 @@ func Unmatched(s metrics.Summary) (sentences []string) {
 }
 
 // Name returns a signature with all of its scope that sets it apart.
-func Name(signature metrics.Signature, scope metrics.Scope) string {
-	name := scope.Heading(string(signature))
+func Name(id failure.ID) string {
+	name := id.Heading(string(id.Signature))
 	switch {
-	case scope.Request != "":
-		return name + " at " + scope.Request
-	case scope.Role != "":
-		return name + " at " + scope.Role
+	case id.Request != "":
+		return name + " at " + string(id.Request)
+	case id.Role != "":
+		return name + " at " + id.Role
 	}
 	return name
 }

@@ -1,8 +1,6 @@
 package crashpoints
 
 import (
-	"slices"
-
 	"chaosctl/metrics"
 	"chaosctl/runner/cycle"
 	"chaosctl/runner/tools/crashpoints/crashnode"
@@ -42,7 +40,7 @@ func (k knownFailures) gravityOf(crash crashnode.Crash) gravity {
 	if metrics.HasOnlyKnownFailures(record) {
 		return knownFailure
 	}
-	if slices.ContainsFunc(record.Failures(), func(s metrics.Symptom) bool { return len(metrics.SuspectedKnown(k.entries, record, s)) == 0 }) {
+	if !metrics.MayAllBeKnown(k.entries, record) {
 		return newFailure
 	}
 	return suspectedFailure

@@ -33,7 +33,7 @@ func TestHangIsNamedByTheRequestWithoutATimeout(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, s := range r.Symptoms { // no trial has had a part in these
-			requests = append(requests, s.Request)
+			requests = append(requests, string(s.Request))
 		}
 	}
 	if len(requests) != 1 || requests[0] != "worker → provider: POST /mails/*" {

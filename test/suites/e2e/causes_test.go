@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"chaosctl/metrics"
+	"chaosctl/metrics/failure"
 	"chaosctl/test/support/needs"
 )
 
@@ -50,7 +51,7 @@ func TestEntryOfAChainAcceptsOnlyItsCause(t *testing.T) {
 	p.run(t, currentUser(), "check", "runs/known").wantStatus(t, 3)
 
 	other := runCauses(p, 1, chain, "--set", "bug=truncates-at-stop", "--known", "known.yaml")
-	if f := other.Failures[0]; !slices.Equal(f.Cause.Faults, []string{"stop"}) || f.PowerCut != nil || f.Disk != metrics.IntactDisk {
+	if f := other.Failures[0]; !slices.Equal(f.Cause.Faults, []string{"stop"}) || f.PowerCut != nil || f.Disk != failure.IntactDisk {
 		t.Errorf("the loss at a stop is %+v", f)
 	}
 }

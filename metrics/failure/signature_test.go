@@ -1,4 +1,4 @@
-package metrics_test
+package failure_test
 
 import (
 	"fmt"
@@ -6,12 +6,12 @@ import (
 
 	"chaosctl/internal/input/message"
 	"chaosctl/internal/input/secret"
-	"chaosctl/metrics"
+	"chaosctl/metrics/failure"
 )
 
 func TestRedactionKeepsStoredSignatures(t *testing.T) {
-	const stored = metrics.Signature("crash: bad token * (in main.check)")
-	for found, want := range map[metrics.Signature]bool{
+	const stored = failure.Signature("crash: bad token * (in main.check)")
+	for found, want := range map[failure.Signature]bool{
 		"crash: bad token [redacted] (in main.check)": true,
 		"crash: bad token [redacted], *":              true,
 		"crash: bad cookie [redacted]":                false,
@@ -24,8 +24,8 @@ func TestRedactionKeepsStoredSignatures(t *testing.T) {
 
 func TestRedactionKeepsSignaturesWithWordsAndQuotes(t *testing.T) {
 	for format, value := range map[string]string{"bad token %s": "open-sesame", "bad token %q": "9f3a7c21"} {
-		stored := metrics.Signature(message.Normalize(fmt.Sprintf(format, value)))
-		found := metrics.Signature(message.Normalize(fmt.Sprintf(format, secret.Marker)))
+		stored := failure.Signature(message.Normalize(fmt.Sprintf(format, value)))
+		found := failure.Signature(message.Normalize(fmt.Sprintf(format, secret.Marker)))
 		if !stored.Matches(found) {
 			t.Errorf("%q does not match %q", stored, found)
 		}
