@@ -43,8 +43,7 @@ func (a Attribution) heading(s Scope, title string) string {
 // out the power cut or the disk fault if a milder fault has caused the loss too, or another suspected fault may have.
 func (f Failure) Headline() string { return f.Cause.heading(f.Scope, f.Title) }
 
-// Headline returns the title with its scope, such as "Acknowledged writes are lost (at a power cut)". Unlike Scope.Heading, it leaves
-// out the power cut or the disk fault if a milder fault has caused the loss too, or another suspected fault may have.
+// Headline returns the title with its scope, by the rules of Failure.Headline.
 func (s Symptom) Headline() string { return s.Cause.heading(s.Scope, s.Title) }
 
 // Diagnosis is the result of the trials for one failure. It holds for all cycles of a campaign that have its schedule.

@@ -23,16 +23,23 @@ func (k KnownFailure) ID() failure.ID { return failure.ID{Signature: k.Signature
 
 const noFault = "none"
 
+// NeedsFault reports whether the entry accepts a failure only after certain faults.
+func (k KnownFailure) NeedsFault() bool {
+	return len(k.Faults) > 0 && !slices.Contains(k.Faults, noFault)
+}
+
 // matches takes all entries, because each suspect of a chain may have its own. A message of the service tells failures apart without that.
 func (k KnownFailure) matches(r Record, s Symptom, entries []KnownFailure) bool {
-	if cleared := diagnosisOf(r, s).Known; cleared != nil && cleared.Equals(k) {
+	d := diagnosisOf(r, s)
+	if d.Known != nil && d.Known.Equals(k) {
 		return true
 	}
-	if !k.mayMatch(r, s) {
+	hasFailedWithoutFault := len(d.Cases) > 0 && s.Cause.Shown && len(s.Cause.Faults) == 0
+	if hasFailedWithoutFault && k.NeedsFault() || !k.mayMatch(r, s) {
 		return false
 	}
 	if k.Request != "" { // the function of a crash links it to the candidate that has crashed there before
-		return s.Request != "" || s.Signature.HasFrame() || areAllOwn(s, entries)
+		return s.Request != "" || s.Signature.HasFrame() || haveAllEntries(s, entries)
 	}
 	if s.Message != "" || slices.Contains(k.Faults, noFault) {
 		return true
@@ -43,14 +50,17 @@ func (k KnownFailure) matches(r Record, s Symptom, entries []KnownFailure) bool 
 	})
 }
 
-// areAllOwn reports whether each failed operation of a symptom was seen to be interrupted, and only at requests that have entries.
-// That needs no trial.
-func areAllOwn(s Symptom, entries []KnownFailure) bool {
+// haveAllEntries reports whether a fault has met each failed operation of a symptom, and only at requests that have entries. That
+// needs no trial. If no request was seen to be interrupted, as when the server was down, all candidates need an entry.
+func haveAllEntries(s Symptom, entries []KnownFailure) bool {
 	return !slices.ContainsFunc(s.Candidates, func(c Candidates) bool {
 		lacksEntry := func(request string) bool {
 			return !slices.ContainsFunc(entries, func(k KnownFailure) bool { return k.acceptsAnyFaultAt(s, c.Operation, request) })
 		}
-		return len(c.Own) == 0 || slices.ContainsFunc(c.Own, lacksEntry)
+		if len(c.Own) == 0 {
+			return !c.hasMetOperation() || slices.ContainsFunc(c.Requests, lacksEntry)
+		}
+		return slices.ContainsFunc(c.Own, lacksEntry)
 	})
 }
 

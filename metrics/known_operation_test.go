@@ -120,3 +120,73 @@ func TestOutageExplainsRefusedReadBacks(t *testing.T) {
 	diff(t, []string{"once"}, refused[0].Following)
 	diff(t, 2, len(readingBack(history.Missing{}, "status 404: no", true).Failures()))
 }
+
+// retriedAfterStop returns a cycle whose last operation finds the database down, and then sends its request once.
+func retriedAfterStop(operation string) *bank {
+	b := newBank(true).run("stock").kill(1)
+	b.Operations[len(b.Operations)-1].ID = operation
+	r := &b.Requests[len(b.Requests)-1]
+	r.Sent = b.FaultWindows[0].Healed + 10*time.Millisecond
+	r.Ended = r.Sent + time.Millisecond
+	r.Response = history.ResponseOK
+	return b.fail()
+}
+
+func TestEntryForAnOperationAcceptsItsFailureWhileTheServerIsDown(t *testing.T) {
+	t.Parallel()
+	entries := onlyProblem(t, failingAt("order", "carts").record(), failingAt("order", "items").record()).Entries
+	diff(t, true, metrics.HasOnlyKnownFailures(retriedAfterStop("order").record(entries...)))
+	diff(t, false, metrics.HasOnlyKnownFailures(retriedAfterStop("refund").record(entries...)))
+	diff(t, false, metrics.HasOnlyKnownFailures(newBank(true).run("order").fail().run("debit").kill(1).record(entries...)))
+}
+
+func TestStopOfTheServerJoinsTheProblemOfItsOperation(t *testing.T) {
+	t.Parallel()
+	records := []metrics.Record{failingAt("order", "carts").record(), failingAt("order", "items").record()}
+	var n metrics.Narrowing
+	for _, r := range records {
+		n.Guilty = append(n.Guilty, *r.Failures()[0].Interruption)
+	}
+	diagnoses := []metrics.Diagnosis{{Signature: "invariant: once", Narrowing: &n}}
+	onlyProblem(t, append(records, retriedAfterStop("order").record().WithDiagnoses(diagnoses))...)
+	diff(t, 2, len(problemsOf(append(records, retriedAfterStop("refund").record().WithDiagnoses(diagnoses))...)))
+}
+
+func TestEntryForAFaultAcceptsNoFailureThatATrialShowsWithoutIt(t *testing.T) {
+	t.Parallel()
+	r := newBank(true).fail().run("credit").kill(0).record(metrics.KnownFailure{Signature: "invariant: once", Faults: []string{"kill"}})
+	diff(t, true, metrics.HasOnlyKnownFailures(r))
+	cases := []metrics.Symptom{r.Failures()[0], newBank(true).fail().record().Failures()[0]}
+	r = r.WithDiagnoses([]metrics.Diagnosis{{Schedule: r.FaultSpec, Signature: "invariant: once", Cases: cases}})
+	diff(t, []string{"It is broken, without any fault"}, problemsOf(r))
+}
+
+func TestOperationNamedAllIsNoTotalOutage(t *testing.T) {
+	t.Parallel()
+	p := onlyProblem(t, failingAt("all", "audit").record())
+	diff(t, "'all' breaks once", p.Title)
+	diff(t, "'all'", p.Entries[0].Operation)
+	diff(t, true, metrics.HasOnlyKnownFailures(failingAt("all", "audit").record(p.Entries...)))
+	diff(t, false, metrics.HasOnlyKnownFailures(failingAt("refund", "audit").record(p.Entries...)))
+}
+
+func TestTrustedDiskIsNotBlamedForDataThatIsThere(t *testing.T) {
+	t.Parallel()
+	for response, isBlamed := range map[string]bool{"status 404": true, "2": false, `{"state": "pending"}`: false} {
+		b := newBank(true).run("debit").kill(1)
+		b.Roles[1].Trusted = true
+		b.FaultWindows[0].Facts = map[string]int64{history.DisksCut: 1}
+		b.FaultWindows[0].Unsynced = []history.UnsyncedFile{{File: "base/16384"}}
+		missing := &history.Missing{Count: 1, Keys: []string{b.Operations[0].Key}}
+		if response == "2" {
+			missing.Surplus = 1
+		}
+		broken := history.Evaluation{Began: time.Minute, Ended: time.Minute, Final: true, Missing: missing, Detail: response}
+		b.Invariants = []history.Invariant{{Name: "once", Each: "credit", Evaluations: []history.Evaluation{broken}}}
+		finding := metrics.Finding{Checker: "once", Verdict: metrics.Fail, Gating: true, Signature: "invariant: once"}
+		s := metrics.NewRecord(cycleInfo(), &b.History, metrics.Fail, []metrics.Finding{finding}).Failures()[0]
+		if (s.PowerCut != nil) != isBlamed || (s.Disk == failure.PowerCutDisk) != isBlamed {
+			t.Errorf("%s: the disk is %s, and the files are %+v", response, s.Disk, s.PowerCut)
+		}
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/failure"
 	"chaosctl/metrics/harshness"
 	"chaosctl/metrics/history"
@@ -114,6 +115,11 @@ func (n Narrowing) guiltyOf(c Candidates) (guilty []Interruption) {
 	// operations beside it.
 	if len(guilty) == 0 && c.Hit != nil && n.clearsAllBut(c.Hit.Request, c.Requests) {
 		return []Interruption{*c.Hit}
+	}
+	// With several guilty requests, the operation is to blame, and it does not matter at which request a kill has met it.
+	ofOperation := each.Filter(n.Guilty, func(i Interruption) bool { return i.Operation == c.Operation })
+	if len(guilty) == 0 && c.Hit == nil && c.hasMetOperation() && len(ofOperation) >= requestsOfOperation {
+		return ofOperation[:1]
 	}
 	return guilty
 }

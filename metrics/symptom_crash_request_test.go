@@ -35,7 +35,7 @@ func TestCrashAtOneRequestHasOneEntryForAllMessages(t *testing.T) {
 	t.Parallel()
 	for _, function := range []string{"", "book"} {
 		entry := onlyEntry(t, hitAt("credit").crash("connection reset", function), hitAt("credit").crash("deadlock detected", function))
-		diff(t, atCredit, entry.Request)
+		diff(t, failure.Request(atCredit), entry.Request)
 		diff(t, true, metrics.HasOnlyKnownFailures(hitAt("credit").crash("out of memory", function, entry)))
 		diff(t, false, metrics.HasOnlyKnownFailures(hitAt("debit").crash("connection reset", function, entry)))
 		diff(t, false, metrics.HasOnlyKnownFailures(hitAt("credit").crash("connection reset", "audit", entry)))

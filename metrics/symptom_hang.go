@@ -65,7 +65,8 @@ func (t tracer) byWaits(awaited []*history.Request) (all []Symptom) {
 
 // emptyOnePool reports whether so many requests of one link lack a timeout that the link is to blame for an outage.
 func (t tracer) emptyOnePool(requests []string) bool {
-	link := failure.Request(requests[0]).WholeLink()
-	isOfOtherLink := func(request string) bool { return !link.Covers(failure.Request(request)) }
+	isOfOtherLink := func(request string) bool {
+		return !failure.Request(requests[0]).WholeLink().Covers(failure.Request(request))
+	}
 	return t.symptom.Checker == RecoveryTimeCheck && len(requests) >= requestsOfLink && !slices.ContainsFunc(requests, isOfOtherLink)
 }

@@ -70,7 +70,7 @@ func TestAwaitedRequestIsOnlyACandidateOfAFaultOnLinks(t *testing.T) {
 	b.FaultWindows[0].Fault = "reset_connections(silent=true)"
 	b.FaultWindows[0].Requests = nil
 	s := b.run("credit").fail().undoneWork()
-	diff(t, "", s.Request)
+	diff(t, failure.Request(""), s.Request)
 	diff(t, []string{workerCredit}, s.Awaited)
 	diff(t, []metrics.Candidates{{Requests: s.Awaited, Own: s.Awaited}}, s.Candidates)
 }

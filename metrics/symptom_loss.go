@@ -58,7 +58,7 @@ func describeBrokenReadBack(m *model.Model, s *Symptom, v history.Invariant) {
 	if loss := model.LossOfOperations(m, v); len(loss.Lost) > 0 && v.MissesData(*broken) {
 		if broken.Missing.Surplus > 0 {
 			describeSurplus(m, s, loss, *broken)
-		} else if stall := stallOf(m, v, loss); stall != nil {
+		} else if stall := cmp.Or(lateWork(m, v, loss), stallOf(m, v, loss)); stall != nil {
 			s.Disk = failure.IntactDisk
 			describeStall(m, s, v, stall)
 		} else {
@@ -136,6 +136,9 @@ func sparesTrustedDisk(m *model.Model, s Symptom, w history.FaultWindow) bool {
 	if diskAfter(w) != failure.PowerCutDisk || slices.ContainsFunc(w.Nodes, isOwnData) || !slices.ContainsFunc(w.Nodes, isTrusted) {
 		return false
 	}
+	if v, isInvariant := invariantOf(m, s); isInvariant && findsData(v) {
+		return true
+	}
 	tasks, _ := failedTasks(m, s)
 	if len(tasks) == 0 && m.Expectations.Family != history.Applications { // its clients talk to the trusted role itself
 		return false
@@ -145,6 +148,12 @@ func sparesTrustedDisk(m *model.Model, s Symptom, w history.FaultWindow) bool {
 		latestCommit := last.Returned + (last.Returned - last.Invoked)
 		return last.Outcome == history.OK && latestCommit < w.InjectStarted
 	})
+}
+
+// findsData reports whether a broken read-back shows that its operations are stored: it has too much, or says that they are pending.
+func findsData(v history.Invariant) bool {
+	broken, _ := v.Violation()
+	return broken != nil && broken.Missing != nil && (broken.Missing.Surplus == broken.Missing.Count || pendingState.MatchString(broken.Detail))
 }
 
 // describeLoss sets the suspects, the scope and the shape of a loss. The shape names a fault only if all suspects are of one kind.

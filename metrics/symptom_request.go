@@ -21,6 +21,8 @@ type Candidates struct {
 	Hit *Interruption `json:"hit,omitempty"`
 }
 
+func (c Candidates) hasMetOperation() bool { return c.Operation != "" && !c.IsBlind }
+
 // maxCandidates bounds the different sets of a symptom. With more, it keeps none.
 const maxCandidates = 32
 

@@ -159,7 +159,7 @@ func TestEntryForUnlinkedOperationsNamesItsFault(t *testing.T) {
 	b := newBank(true).run("credit").loseResponse().alone().run("debit").fail()
 	entries := metrics.Summarize(metrics.CampaignInfo{}, []metrics.Record{b.record()}).Failures[0].Entries
 	diff(t, []string{"drop_acks"}, entries[0].Faults)
-	diff(t, atCredit, entries[0].Request)
+	diff(t, failure.Request(atCredit), entries[0].Request)
 	diff(t, true, metrics.HasOnlyKnownFailures(b.record(entries...)))
 }
 
@@ -283,7 +283,7 @@ func TestOutagesAtThreeRequestsGetOneEntryForTheirLink(t *testing.T) {
 		t.Fatalf("the problems are %+v", problems)
 	}
 	entry := problems[0].Entries[0]
-	diff(t, "api → db: *", entry.Request)
+	diff(t, failure.Request("api → db: *"), entry.Request)
 	diff(t, true, metrics.HasOnlyKnownFailures(outageAt("api → db: COMMIT", entry)))
 	diff(t, false, metrics.HasOnlyKnownFailures(outageAt("api → cache: GET *", entry)))
 }

@@ -13,7 +13,7 @@ import (
 	"chaosctl/metrics/internal/model"
 )
 
-// Stall describes acknowledged work that was never done. Its data may well exist.
+// Stall describes acknowledged work that was never done, or not in time. Its data may well exist.
 type Stall struct {
 	Roles []string `json:"roles,omitempty"` // that went quiet: those that neither serve nor hold data
 	AtMS  float64  `json:"at_ms"`           // when the first undone operation was acknowledged
@@ -41,6 +41,20 @@ func stallOf(m *model.Model, v history.Invariant, loss model.Loss) *Stall {
 	}
 	return &Stall{AtMS: Milliseconds(loss.Lost[0].Returned), Text: fmt.Sprintf(
 		"never done, or done wrongly: %s; no node with data has ended since", describeSpan(loss.Lost, loss.Kept))}
+}
+
+// lateWork returns nil unless the service is still doing the operations that an invariant misses. Their number has then fallen during
+// the wait, and they include the newest one, which no crash can have taken.
+func lateWork(m *model.Model, v history.Invariant, loss model.Loss) *Stall {
+	broken, _ := v.Violation()
+	earlier := model.MissingHalfway(m, v, *broken)
+	last := loss.Lost[len(loss.Lost)-1]
+	isOvertaken := slices.ContainsFunc(loss.Kept, func(op *history.Operation) bool { return op.Invoked > last.Returned })
+	if earlier <= broken.Missing.Count || isOvertaken || last.Invoked < lastCrash(m, loss.Seen) {
+		return nil
+	}
+	return &Stall{AtMS: Milliseconds(loss.Lost[0].Returned), Text: fmt.Sprintf(
+		"late: %d operations %s are not done yet, down from %d halfway through the wait", broken.Missing.Count, v.Each, earlier)}
 }
 
 // lastCrash returns when a node with data last ended before a time, or 0.

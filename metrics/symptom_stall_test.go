@@ -90,3 +90,26 @@ func TestPendingWorkIsNoLoss(t *testing.T) {
 		}
 	}
 }
+
+func TestWorkThatIsStillBeingDoneIsLate(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		halfway int
+		keys    []string
+		isLate  bool
+	}{
+		"the backlog shrinks":           {5, []string{"29", "30"}, true},
+		"the backlog stays":             {2, []string{"29", "30"}, false},
+		"a loss remains of the backlog": {5, []string{"9", "10"}, false},
+	} {
+		at := func(when time.Duration, missing history.Missing) history.Evaluation {
+			return history.Evaluation{Began: when * time.Second, Ended: when * time.Second, Final: true, Missing: &missing}
+		}
+		s := failureOfJobs(history.Invariant{Each: "submit", Evaluations: []history.Evaluation{
+			at(60, history.Missing{Count: 9}), at(119, history.Missing{Count: c.halfway}), at(120, history.Missing{Count: 2, Keys: c.keys}),
+		}})
+		if isLate := s.Loss == nil && s.Stall != nil && strings.HasPrefix(s.Stall.Text, "late: 2 operations"); isLate != c.isLate {
+			t.Errorf("%s: got %+v and %+v", name, s.Loss, s.Stall)
+		}
+	}
+}

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"chaosctl/metrics"
-	"chaosctl/metrics/failure"
+	identity "chaosctl/metrics/failure"
 	"chaosctl/metrics/problem"
 	"chaosctl/reports"
 )
@@ -34,5 +34,5 @@ func (a *problemAnnouncer) add(r metrics.Record) (lines []string) {
 }
 
 func (a *problemAnnouncer) hasSeen(f metrics.Failure) bool {
-	return slices.ContainsFunc(a.seen, func(other metrics.Failure) bool { return !other.Known && other.ID().Is(f.ID(), failure.Overlapping) })
+	return slices.ContainsFunc(a.seen, func(other metrics.Failure) bool { return !other.Known && other.ID().Is(f.ID(), identity.Overlapping) })
 }

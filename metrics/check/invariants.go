@@ -162,29 +162,13 @@ func missingOperations(m *model.Model, v history.Invariant, broken *history.Eval
 	if broken.Missing.Unanswered == broken.Missing.Count {
 		problem = "could not be read back"
 	}
-	if earlier := missingHalfway(m, v, *broken); earlier > broken.Missing.Count {
+	if earlier := model.MissingHalfway(m, v, *broken); earlier > broken.Missing.Count {
 		when += fmt.Sprintf(", down from %d halfway, so the limit may be too short", earlier)
 	}
 	f := Fail(keys, "%d of %d acknowledged operations %s %s on %s %s: %s; faults: %s; the first response was %s",
 		broken.Missing.Count, broken.Checked, v.Each, problem, m.Roles.Label(broken.Node), when, named,
 		nameFaults(m, m.FaultsIn(model.Interval{Until: broken.Ended})), clip.Line(broken.Detail, maxError))
 	return withNumber(f, "keys", broken.Missing.Count)
-}
-
-// missingHalfway returns how many operations were missing in the middle of a wait, or 0 if that is unknown. It distinguishes a slow
-// worker from a stuck one. The start of the wait would not: any queue has a backlog then.
-func missingHalfway(m *model.Model, v history.Invariant, last history.Evaluation) int {
-	if !v.Eventually {
-		return 0
-	}
-	waited := model.WaitFor(m, v, last)
-	halfway := waited.From + waited.Length()/2
-	for _, e := range v.Evaluations {
-		if e.Node == last.Node && e.Missing != nil && halfway <= e.Began && e.Began < last.Began {
-			return e.Missing.Count - e.Missing.Unanswered
-		}
-	}
-	return 0
 }
 
 // course says when an invariant last held, and which faults followed.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"chaosctl/metrics"
-	"chaosctl/metrics/failure"
+	identity "chaosctl/metrics/failure"
 )
 
 // trackedFailure is one failure of a service across campaigns.
@@ -32,7 +32,7 @@ func trackFailures(campaigns []indexRow) (all []*trackedFailure) {
 				return isAccepted && other.Service.Name == row.Service.Name
 			})
 			at := slices.IndexFunc(all, func(t *trackedFailure) bool {
-				return t.concerns(row) && t.hasEntry == hasEntry && t.ID().Is(f.ID(), failure.Alike)
+				return t.concerns(row) && t.hasEntry == hasEntry && t.ID().Is(f.ID(), identity.Alike)
 			})
 			if at < 0 {
 				at = len(all)
@@ -91,7 +91,7 @@ func acceptedBy(entries []metrics.KnownSummary, f metrics.Failure) (note string,
 		i := slices.IndexFunc(entries, func(k metrics.KnownSummary) bool {
 			lacksFaults := len(k.Faults) == 0 && len(offered.Faults) > 0 || k.Request != "" && offered.Request == ""
 			needsOthers := slices.ContainsFunc(k.Faults, func(kind string) bool { return !slices.Contains(offered.Faults, kind) })
-			return k.ID().Is(offered.ID(), failure.Alike) && !lacksFaults && !needsOthers
+			return k.ID().Is(offered.ID(), identity.Alike) && !lacksFaults && !needsOthers
 		})
 		if i < 0 {
 			return "", false

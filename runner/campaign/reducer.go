@@ -40,6 +40,8 @@ type reducer struct {
 	appeared  map[string]bool // the known entries that have accepted a cycle
 	facts     map[metrics.Signature]*requestFacts
 
+	controlled []failure.ID // the known failures that have had their control
+
 	causeBudget, budget time.Duration // the latter is for minimizing
 }
 
@@ -78,7 +80,8 @@ func (r *reducer) job(record metrics.Record, deadline time.Time) runner.Job {
 	if len(untraced) == 0 {
 		own = r.addToBacklog(record)
 	}
-	if len(own)+len(untraced) == 0 {
+	accepted := r.takeUncontrolled(record)
+	if len(own)+len(untraced)+len(accepted) == 0 {
 		return nil
 	}
 	if deadline.IsZero() {
@@ -91,6 +94,9 @@ func (r *reducer) job(record metrics.Record, deadline time.Time) runner.Job {
 		}
 		if len(untraced) > 0 {
 			own = r.addToBacklog(record.WithDiagnoses(r.narrowings()))
+		}
+		for _, s := range accepted {
+			j.notifyOf(record, j.controlKnown(record, s))
 		}
 		j.reduce(own)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/google/renameio/v2"
 
 	"chaosctl/metrics"
+	"chaosctl/metrics/failure"
 )
 
 const header = "# To see whether this failure is fixed, run: chaosctl replay FILE\n"

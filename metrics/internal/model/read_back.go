@@ -45,6 +45,22 @@ func WouldShowLoss(m *Model, v history.Invariant) bool {
 	})
 }
 
+// MissingHalfway returns how many operations were missing in the middle of a wait, or 0 if that is unknown. It distinguishes a slow
+// worker from a stuck one. The start of the wait would not: any queue has a backlog then.
+func MissingHalfway(m *Model, v history.Invariant, last history.Evaluation) int {
+	if !v.Eventually {
+		return 0
+	}
+	waited := WaitFor(m, v, last)
+	halfway := waited.From + waited.Length()/2
+	for _, e := range v.Evaluations {
+		if e.Node == last.Node && e.Missing != nil && halfway <= e.Began && e.Began < last.Began {
+			return e.Missing.Count - e.Missing.Unanswered
+		}
+	}
+	return 0
+}
+
 // toleratedOperations returns an excuse for each invariant whose last evaluation at a node has tolerated missing operations.
 func toleratedOperations(m *Model) (all []Excuse) {
 	for _, v := range m.Invariants {

@@ -259,6 +259,11 @@ func (t *Traffic) hasCompleted(task Task, name string, w history.FaultWindow) bo
 	if len(sent) != 1 || sent[0].Response != history.ResponseOK || lifeOf(sent[0]).meets(effect.From, effect.Until) {
 		return false
 	}
+	// A server that is down refuses connections, so an earlier attempt has not entered the log.
+	isAfterDowntime := harshness.EndsNodes(w) && t.touches(w, sent[0].To) && sent[0].Sent > effect.From
+	if isAfterDowntime && t.Met(task, w) {
+		return false
+	}
 	caller := sent[0].From
 	if t.m.Roles.Of(caller).Serves && !task.overlaps(Interval{From: sent[0].Ended, Until: sent[0].Ended}) { // TCP has delivered it late
 		return false

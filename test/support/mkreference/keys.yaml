@@ -283,7 +283,7 @@
     that key. See [Failures](failures.md).
   keys:
     - [signature, "required", "signature of the failure"]
-    - [faults, "", "kinds that must all have had an effect before the symptom; needed unless the signature has a message of the service"]
+    - [faults, "", "kinds that must all have had an effect before the failure; needed unless the signature has a message of the service"]
     - [disk, "any", "for a loss: `intact`, `power_cut` or `faulty`"]
     - [writes, "any", "for a loss: `newest`, `old` or `surplus`"]
     - [operation, "any", "the operation of an outage or of the request; `all` for a total outage"]
