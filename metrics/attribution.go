@@ -128,10 +128,12 @@ func tracedIn(own, trial Symptom) *Interruption {
 	i.Fault = ""
 	i.Key = ""
 	i.Steps = nil
+	i.TraceID = ""
 	if own.Interruption != nil && own.Interruption.Request == i.Request {
 		i.Fault = own.Interruption.Fault
 		i.Key = own.Interruption.Key
 		i.Steps = own.Interruption.Steps
+		i.TraceID = own.Interruption.TraceID
 	}
 	return &i
 }

@@ -185,7 +185,7 @@ func (c *databaseCounter) summarize(s *Summary) {
 	})
 	for _, d := range c.sum.Differences {
 		varies := func(p history.Place) bool {
-			return !sum.fails(d) && slices.ContainsFunc(sum.LeftOut, func(l history.LeftOut) bool { return l.Covers(d.Operation, p) })
+			return !sum.Fails(d) && slices.ContainsFunc(sum.LeftOut, func(l history.LeftOut) bool { return l.Covers(d.Operation, p) })
 		}
 		d.Tables = slices.DeleteFunc(slices.Clone(d.Tables), varies)
 		d.Written = slices.DeleteFunc(slices.Clone(d.Written), varies)
@@ -215,7 +215,8 @@ func (c *databaseCounter) summarize(s *Summary) {
 	}
 }
 
-func (c *DatabaseComparison) fails(d DatabaseDifference) bool {
+// Fails reports whether a difference fails its cycle.
+func (c *DatabaseComparison) Fails(d DatabaseDifference) bool {
 	return c.IsGuaranteed || len(d.Damage) > 0
 }
 
@@ -225,7 +226,7 @@ func (c *DatabaseComparison) DescribeDifferences() (sentences []string) {
 		return nil
 	}
 	for _, d := range c.Differences {
-		if !c.fails(d) {
+		if !c.Fails(d) {
 			sentences = append(sentences, d.String())
 		}
 	}

@@ -16,6 +16,8 @@ type Interruption struct {
 	Fault string      `json:"fault,omitempty"` // with its parameters
 	Key   string      `json:"key,omitempty"`   // of that operation
 	Steps []TraceStep `json:"steps,omitempty"`
+	// TraceID is that of the hit, or else the first one of the operation.
+	TraceID string `json:"trace_id,omitempty"`
 }
 
 // TraceStep is one of the requests that the operation of an Interruption has caused, around the one that was hit.
@@ -24,6 +26,8 @@ type TraceStep struct {
 	Request string  `json:"request"`
 	Outcome string  `json:"outcome,omitempty"` // empty if it got an ordinary response
 	IsHit   bool    `json:"hit,omitempty"`
+
+	Statement string `json:"statement,omitempty"` // as in history.Request
 }
 
 // Condition returns the words before and after the request in a title, such as "if the response to" and "is lost".

@@ -314,9 +314,15 @@ func (t tracer) interruption(hit *history.Request, task model.Task) Interruption
 		i.Key = task.Key()
 		caused = t.Of(task, hit)
 	}
+	i.TraceID = hit.TraceID
+	for _, r := range caused {
+		i.TraceID = cmp.Or(i.TraceID, r.TraceID)
+	}
 	position := slices.Index(caused, hit)
 	for _, r := range caused[max(0, position-stepsAround):min(len(caused), position+stepsAround+1)] {
-		i.Steps = append(i.Steps, TraceStep{AtMS: Milliseconds(r.Sent), Request: t.Name(r), Outcome: t.outcomeOf(r), IsHit: r == hit})
+		i.Steps = append(i.Steps, TraceStep{
+			AtMS: Milliseconds(r.Sent), Request: t.Name(r), Outcome: t.outcomeOf(r), IsHit: r == hit, Statement: r.Statement,
+		})
 	}
 	return i
 }

@@ -14,6 +14,9 @@ type EventLine struct {
 	Note     string // why the event matters
 	Decisive bool
 	Skipped  int // events before this one that were left out
+
+	Statement string // of SQL
+	Origin    string // in the user's code and traces
 }
 
 // EventLines describes the events that explain most, in about the given number of lines.
@@ -28,6 +31,7 @@ func EventLines(events []timeline.Event, lines int) []EventLine {
 		}
 		described = append(described, EventLine{
 			At: time.Duration(e.At), Kind: e.Kind, Text: text, Note: printable(printer{}.note(e)), Decisive: e.Decisive, Skipped: i - next,
+			Statement: printable(e.Statement), Origin: origin(e),
 		})
 		next = i + 1
 	}

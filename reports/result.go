@@ -33,6 +33,7 @@ type ResultStyle struct {
 // The worth of the parts of a result decides which of them give way on a full screen.
 const (
 	worthBackground = 0  // what a failed campaign has tested
+	worthResponse   = 2  // on top of the other evidence for its problem
 	worthLater      = 5  // the evidence for a problem after the first
 	worthCoverage   = 7  // what any other campaign has tested, and notes
 	worthEvidence   = 10 // for the first problem

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -80,7 +81,9 @@ func (r result) example(f metrics.Failure, isFirst bool) (all []screen.Paragraph
 		count := describeCount(r.Summary, f) + listOf(", first key ", f.Keys[:min(1, len(f.Keys))])
 		all = append(all, paragraph("  ", count).Worth(worth))
 	}
-	for _, sentence := range append([]string{f.Reason}, Evidence(f)...) {
+	reason, response := cutResponse(f.Reason)
+	all = append(all, paragraph("  ", reason).Worth(worth), paragraph("  ", response).Worth(worth+worthResponse))
+	for _, sentence := range Evidence(f) {
 		all = append(all, paragraph("  ", sentence).Worth(worth))
 	}
 	if f.Reproducer != "" && r.style.ShortPath != nil {
@@ -96,6 +99,15 @@ func (r result) example(f metrics.Failure, isFirst bool) (all []screen.Paragraph
 		explain,
 		screen.Command("  Reproduce  ", replay...).Worth(worth),
 	)
+}
+
+// cutResponse takes the response that has broken an invariant from the end of its reason, which a full screen would cut first.
+func cutResponse(reason string) (rest, response string) {
+	at := regexp.MustCompile(`; the (?:first )?response was `).FindStringIndex(reason)
+	if at == nil {
+		return reason, ""
+	}
+	return reason[:at[0]], reason[at[0]+len("; "):]
 }
 
 func (r result) describeSchedule(f metrics.Failure) []string {

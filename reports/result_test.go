@@ -129,3 +129,13 @@ func TestResultShortensThePathOfAReproducer(t *testing.T) {
 		t.Errorf("got %v:\n%s", err, &out)
 	}
 }
+
+func TestFullResultKeepsTheResponseThatBrokeAnInvariant(t *testing.T) {
+	for _, response := range []string{`the response was {"charges": 2}`, "the first response was status 404"} {
+		s := summary(failing)
+		s.Failures[0].Reason = strings.Repeat("a long course of events, ", 80) + "faults: kill; " + response
+		if got := printResult(t, s, reports.Style{Dir: "x"}); !strings.Contains(got, response) {
+			t.Errorf("want %q in\n%s", response, got)
+		}
+	}
+}

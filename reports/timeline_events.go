@@ -77,6 +77,22 @@ func (p printer) data(e timeline.Event) string {
 	return p.shorten(printable(failedStep(e)+e.Data), longest)
 }
 
+// origin leads from an event to the user's code and traces, as in "in saveOrder at dist/web.js:26, trace 4bf9". It may be empty.
+func origin(e timeline.Event) string {
+	var parts []string
+	if e.Frame != "" {
+		parts = append(parts, "in "+e.Frame)
+	}
+	if e.Location != "" {
+		parts = append(parts, "at "+e.Location)
+	}
+	text := strings.Join(parts, " ")
+	if e.TraceID != "" {
+		text = strings.TrimPrefix(text+", trace "+e.TraceID, ", ")
+	}
+	return printable(text)
+}
+
 // failedStep names the step at which an operation has failed. It returns "" if the operation has only one step, or has succeeded.
 // Without it, a reader would see the first step's request beside the last step's response, and blame the wrong request.
 func failedStep(e timeline.Event) string {

@@ -108,6 +108,7 @@ func (p printer) events(events []timeline.Event, shown []int) {
 		}
 		if i < len(events) {
 			p.event(events[i])
+			p.eventDetails(events[i])
 		}
 		next = i + 1
 	}
@@ -158,23 +159,40 @@ func (p printer) ascii(text, plain string) string {
 	return text
 }
 
+// The layout of an event.
+const (
+	eventColumns = 120
+	eventPrefix  = 20 // its time and kind
+)
+
+// eventDetails prints the lines below an event. Only the guilty request gets the room for its whole statement.
+func (p printer) eventDetails(e timeline.Event) {
+	const indent = eventPrefix + 2
+	lines := []string{p.shorten(printable(e.Statement), eventColumns-indent)}
+	if e.IsHit {
+		lines = splitAtSpaces(printable(e.Statement), eventColumns-indent)
+	}
+	for _, line := range append(lines, origin(e)) {
+		p.remark(strings.Repeat(" ", indent), line)
+	}
+}
+
 func (p printer) event(e timeline.Event) {
-	const columns, prefix = 120, 20
 	parts := []string{printable(p.describe(e))}
 	switch {
 	case slices.Contains([]timeline.Kind{timeline.Output, timeline.Disk, timeline.Loss, timeline.Surplus, timeline.Stall, timeline.Call}, e.Kind):
 		// Their ends matter, too.
-		parts = splitAtSpaces(p.shorten(parts[0], 2*(columns-prefix)-prefix), columns-prefix)
+		parts = splitAtSpaces(p.shorten(parts[0], 2*(eventColumns-eventPrefix)-eventPrefix), eventColumns-eventPrefix)
 	case len(e.Requests) > 0, e.Kind == timeline.Request: // their words name the nodes
-		parts = splitAtSpaces(printable(strings.ReplaceAll(cmp.Or(e.Words, e.Detail), "→", p.ascii("→", "->"))), columns-prefix)
-	case len(e.Labels)+len(e.Contents) == 0, len(e.Detail) > columns, e.Words != "":
-		parts[0] = p.shorten(parts[0], columns-prefix)
+		parts = splitAtSpaces(printable(strings.ReplaceAll(cmp.Or(e.Words, e.Detail), "→", p.ascii("→", "->"))), eventColumns-eventPrefix)
+	case len(e.Labels)+len(e.Contents) == 0, len(e.Detail) > eventColumns, e.Words != "":
+		parts[0] = p.shorten(parts[0], eventColumns-eventPrefix)
 	default: // labels and values must not push the outcome or a node out of the line
-		parts = splitAtSpaces(parts[0], columns-prefix)
+		parts = splitAtSpaces(parts[0], eventColumns-eventPrefix)
 	}
-	text := fmt.Sprintf("%9.3f  %-8s %s", seconds(e.At), e.Kind, strings.Join(parts, "\n"+strings.Repeat(" ", prefix)))
+	text := fmt.Sprintf("%9.3f  %-8s %s", seconds(e.At), e.Kind, strings.Join(parts, "\n"+strings.Repeat(" ", eventPrefix)))
 	if e.Data != "" {
-		text += fmt.Sprintf("\n%*s%s", prefix, "", p.data(e))
+		text += fmt.Sprintf("\n%*s%s", eventPrefix, "", p.data(e))
 	}
 	reason := printable(p.note(e))
 	if reason == "" {
@@ -185,8 +203,8 @@ func (p printer) event(e timeline.Event) {
 	if e.Decisive {
 		note = p.color(metrics.Fail, p.ascii("◀ ", "<== ")+reason)
 	}
-	if len([]rune(text))+len([]rune(reason))+4 > columns {
-		text += fmt.Sprintf("\n%*s", prefix, "")
+	if len([]rune(text))+len([]rune(reason))+4 > eventColumns {
+		text += fmt.Sprintf("\n%*s", eventPrefix, "")
 	}
 	p.line("%s  %s", text, note)
 }

@@ -76,3 +76,21 @@ func TestPrintTimelineInFull(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestStoryLeadsToTheStatementTheLineAndTheTrace(t *testing.T) {
+	events := []timeline.Event{
+		{Kind: timeline.Request, Detail: "web → db: UPDATE t", Statement: "UPDATE t SET " + strings.Repeat("a = ?, ", 40) + "\x1b[2J z = ?", IsHit: true, TraceID: "4bf9"},
+		{Kind: timeline.Output, Detail: strings.Repeat("gone ", 80), Frame: "save", Location: "dist/\x1b[2Jweb.js:26", TraceID: "77aa"},
+	}
+	var text strings.Builder
+	if err := reports.PrintTimeline(&text, timeline.Timeline{Events: events}, reports.TimelineStyle{}); err != nil {
+		t.Fatal(err)
+	}
+	for _, got := range []string{text.String(), fmt.Sprint(reports.EventLines(events, 10))} {
+		for _, want := range []string{"z = ?", "trace 4bf9", "in save at dist/", "web.js:26, trace 77aa"} {
+			if !strings.Contains(got, want) || strings.Contains(got, "\x1b") {
+				t.Errorf("want %q and no escape in\n%s", want, got)
+			}
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package proxy
 
 import (
+	"bytes"
 	"maps"
 	"net"
 	"slices"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"chaosctl/internal/input/opkey"
+	"chaosctl/internal/input/traceparent"
 	"chaosctl/internal/network/protocol"
 	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
@@ -17,6 +19,8 @@ import (
 const (
 	maxLogged     = 8000
 	maxLoggedKeys = 16 // of one request
+
+	maxTraceOffset = 4 << 10 // headers come first, so the rest of a large body is not searched
 )
 
 // Logged is a request in the log of a proxy. Proxy.mu guards those that the proxy still holds.
@@ -31,6 +35,24 @@ type Logged struct {
 	Ended    time.Time // with its response or its connection; zero before that
 	Response string    // as in history.Request
 	Outcome  Outcome   // that a rule has given it
+
+	Statement string // as in protocol.Request
+	TraceID   string
+	isSQL     bool
+}
+
+func (c *conn) newLogged(q *request) *Logged {
+	return &Logged{
+		Link: c.link, Port: c.callerPort(), Name: q.Name, Sent: q.arrived, Statement: q.Statement, TraceID: q.TraceID,
+		isSQL: q.Protocol == protocol.PostgreSQL || q.Protocol == protocol.MySQL,
+	}
+}
+
+// addTrace takes a part of the request or its response. In SQL, the bytes that follow a request may prepare the statement of another trace.
+func (l *Logged) addTrace(data []byte) {
+	if l.TraceID == "" && !l.isSQL {
+		l.TraceID = traceparent.Find(string(data[:min(len(data), maxTraceOffset)]))
+	}
 }
 
 func (l *Logged) isUndisturbed() bool { return l.Outcome == "" && l.Response == history.ResponseOK }
@@ -72,17 +94,18 @@ func (c *conn) logRequests(next chunk) {
 	from := 0
 	for _, m := range next.marks {
 		until := min(max(from, m.position), len(next.data))
-		c.addKeys(next.data[from:until])
+		c.addPart(next.data[from:until])
 		from = until
 		if !m.IsHandshake {
 			c.logRequest(m.request)
 		}
 	}
-	c.addKeys(next.data[from:])
+	c.addPart(next.data[from:])
 }
 
 func (c *conn) logRequest(q *request) {
-	l := &Logged{Link: c.link, Port: c.callerPort(), Name: q.Name, IsRead: q.IsRead, Sent: q.arrived}
+	l := c.newLogged(q)
+	l.IsRead = q.IsRead
 	if c.lastChange != nil && strings.Contains(q.Name, " after ") { // a commit is named after the last write
 		l.Keys = c.lastChange.Keys
 	}
@@ -105,11 +128,12 @@ func (c *conn) logRequest(q *request) {
 
 func (c *conn) callerPort() uint16 { return c.client.RemoteAddr().(*net.TCPAddr).AddrPort().Port() }
 
-// addKeys takes a part of the last request.
-func (c *conn) addKeys(data []byte) {
+// addPart takes the keys and the trace id from a part of the last request.
+func (c *conn) addPart(data []byte) {
 	if c.lastLogged == nil {
 		return
 	}
+	c.lastLogged.addTrace(data)
 	for _, key := range opkey.Find(data, maxLoggedKeys) {
 		c.lastLogged.Keys = withKey(c.lastLogged.Keys, key)
 	}
@@ -159,8 +183,16 @@ func (c *conn) logResponses(next chunk) {
 				q.logged.Response = response
 			}
 		}
-		if m.logged != nil && !m.IsRead && len(next.marks) == 1 {
-			m.logged.Took = opkey.Find(next.data[min(m.position, len(next.data)):], maxLoggedKeys)
+		if m.logged == nil || len(next.marks) > 1 {
+			continue
+		}
+		data := next.data[min(m.position, len(next.data)):]
+		if !m.IsRead {
+			m.logged.Took = opkey.Find(data, maxLoggedKeys)
+		}
+		if m.isHTTP1() { // a body may list the traces of others
+			header, _, _ := bytes.Cut(data, []byte("\r\n\r\n"))
+			m.logged.addTrace(header)
 		}
 	}
 	c.unended = slices.DeleteFunc(c.unended, func(l *Logged) bool { return !l.Ended.IsZero() })
@@ -181,7 +213,7 @@ func (h *hit) logOutcome(outcome Outcome) {
 		return
 	}
 	if q.logged == nil {
-		q.logged = &Logged{Link: h.conn.link, Port: h.conn.callerPort(), Name: q.Name, Sent: q.arrived}
+		q.logged = h.conn.newLogged(q)
 		if outcome == ResponseSilent {
 			h.conn.unended = append(h.conn.unended, q.logged)
 		} else {

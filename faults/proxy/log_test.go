@@ -31,3 +31,18 @@ func TestLogHasTheKeysAndTheFateOfEachRequest(t *testing.T) {
 		t.Errorf("the next log begins with %+v", later)
 	}
 }
+
+func TestLogHasTheTraceOfEachRequest(t *testing.T) {
+	const id = "4bf92f3577b34da6a3ce929d0e0e4736"
+	p := newProvider(t)
+	p.BeginLog()
+	for _, header := range []string{"traceparent: 00-" + id + "-00f067aa0ba902b7-01", "Accept: */*"} {
+		c := p.send(t, "GET / HTTP/1.1\r\nHost: x\r\n"+header+"\r\n\r\n")
+		succeeds(c)
+		c.Close()
+	}
+	p.Close()
+	if log := p.EndLog(); len(log) != 2 || log[0].TraceID != id || log[1].TraceID != "" {
+		t.Errorf("the log has %+v", log)
+	}
+}

@@ -15,6 +15,9 @@ type OutputLine struct {
 	Level   LogLevel      `json:"level,omitempty"`
 	Repeats int           `json:"repeats,omitempty"` // later lines of its kind
 	Kind    string        `json:"kind"`              // as in CycleInfo.Reached
+
+	Location string `json:"location,omitempty"` // of the first own frame, such as "dist/web.js:26"
+	TraceID  string `json:"trace_id,omitempty"`
 }
 
 // LogLevel says how grave a line of a log claims to be. It is empty for other lines.

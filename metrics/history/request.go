@@ -11,6 +11,10 @@ type Request struct {
 	Keys   []string `json:"keys,omitempty"` // of the operations that it mentions; a commit has those of the last write
 	Took   []string `json:"took,omitempty"` // the keys in the response to a change
 
+	Statement string `json:"statement,omitempty"` // of SQL, without its values
+	TraceID   string `json:"trace_id,omitempty"`
+	Port      uint16 `json:"port,omitempty"` // of the caller, which tells its connections apart
+
 	Sent  time.Duration `json:"sent"`
 	Ended time.Duration `json:"ended"` // with its response or its connection, or Never
 

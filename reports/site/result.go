@@ -23,6 +23,7 @@ type result struct {
 	Narrower    []string // lines that replace entries which accept several failures
 	Guarantees  guaranteeTable
 	Unexercised []string      // guarantees
+	Compared    []string      // sentences about the extent of the comparison of the database
 	Behaviour   *charts.Chart // nil unless the campaign is a search
 	OutagePage  *cyclePage    // nil if the cycle with the longest outage has no history
 	Outages     int           // cycles whose outage is known
@@ -66,6 +67,9 @@ func newResult(c *campaign, pages, trials []*cyclePage) result {
 	s := &c.Summary
 	r := result{Guarantees: c.guarantees.table(s.Search), Unmatched: known.Unmatched(*s), Entries: known.Entries(s.Failures)}
 	r.Narrower = known.Narrower(s.Known)
+	if compared, leftOut := s.Database.DescribeCoverage(); compared != "" {
+		r.Compared = append([]string{compared}, each.Map(leftOut, func(text string) string { return "not compared: " + text })...)
+	}
 	link := func(f metrics.Failure) failure {
 		f = problem.Smallest(f)
 		f.Reason = c.withoutFolder(f.Reason)

@@ -66,6 +66,12 @@ type Event struct {
 	Labels   map[string]string `json:"labels,omitempty"`   // of the Nodes that have a role, such as db/node3
 	Contents map[string]string `json:"contents,omitempty"` // the values behind the hashes in Value and Shown, if the history has them
 
+	Statement string `json:"statement,omitempty"` // of a Request in SQL, without its values
+	IsHit     bool   `json:"hit,omitempty"`       // it is the guilty Request
+	Frame     string `json:"frame,omitempty"`     // the first own function in the stack of a line
+	Location  string `json:"location,omitempty"`  // the file and line of that frame
+	TraceID   string `json:"trace_id,omitempty"`  // of a line, or of the operation at its guilty Request
+
 	Requests []history.RequestHit `json:"requests,omitempty"` // that a fault has hit
 
 	// Words says what a fault did to its nodes, such as "lost power".

@@ -31,7 +31,10 @@ func requestEvents(s metrics.Symptom) (events []Event) {
 		e.Key = s.Interruption.Key
 		e.Detail = step.Request
 		e.Note = step.Outcome
+		e.Statement = step.Statement
+		e.IsHit = step.IsHit
 		if step.IsHit {
+			e.TraceID = s.Interruption.TraceID
 			e.Note = "hit: " + step.Outcome
 		}
 		e.Priority = firstPriority + max(i-hit, hit-i)/2

@@ -221,7 +221,7 @@ func (t *Timeline) outputEvents(h *history.History, passed *PassedKinds, focus t
 	lines := slices.Clone(h.Output)
 	lastFault := lastFaultBefore(h, focus)
 	weight := func(l history.OutputLine) int {
-		isException := l.Frame != "" && l.Level == history.LevelError
+		isException := l.Frame+l.Location != "" && l.Level == history.LevelError
 		return 3*countIf(isException) + 3*l.Level.Rank() + 4*countIf(!passed.has(l.Kind)) + 2*countIf(l.At >= lastFault)
 	}
 	slices.SortStableFunc(lines, func(a, b history.OutputLine) int { return cmp.Or(weight(b)-weight(a), a.Repeats-b.Repeats) })
@@ -234,7 +234,7 @@ func (t *Timeline) outputEvents(h *history.History, passed *PassedKinds, focus t
 		if i := slices.IndexFunc(t.Events, isSameLine); i >= 0 {
 			t.Events[i].At = Offset(at)
 			t.Events[i].Until = Offset(at)
-			t.Events[i].Detail += inFrame(l)
+			t.Events[i].addOrigin(l)
 			continue
 		}
 		e := moment(Output, at)
@@ -243,7 +243,7 @@ func (t *Timeline) outputEvents(h *history.History, passed *PassedKinds, focus t
 			e = moment(Output, at, l.Node)
 			e.Detail = l.Line
 		}
-		e.Detail += inFrame(l)
+		e.addOrigin(l)
 		if l.Repeats > 0 {
 			e.Note = fmt.Sprintf("%d more like it", l.Repeats)
 		}
@@ -252,11 +252,10 @@ func (t *Timeline) outputEvents(h *history.History, passed *PassedKinds, focus t
 	return prioritize(events, storyLines)
 }
 
-func inFrame(l history.OutputLine) string {
-	if l.Frame == "" {
-		return ""
-	}
-	return " (in " + l.Frame + ")"
+func (e *Event) addOrigin(l history.OutputLine) {
+	e.Frame = l.Frame
+	e.Location = l.Location
+	e.TraceID = l.TraceID
 }
 
 func lastFaultBefore(h *history.History, focus time.Duration) (last time.Duration) {

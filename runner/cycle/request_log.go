@@ -93,6 +93,7 @@ func (l *requestLog) requests() (all []history.Request) {
 		}
 		all = append(all, history.Request{
 			From: r.From, To: r.To, Name: r.Name, IsRead: r.IsRead, Keys: r.Keys, Took: r.Took,
+			Statement: l.plan.Redactor.Text(r.Statement), TraceID: l.plan.Redactor.Text(r.TraceID), Port: r.Port,
 			Sent: offset(r.Sent), Ended: offset(r.Ended), Response: r.Response, Outcome: string(r.Outcome), IsAwaited: l.isAwaited[i],
 		})
 	}

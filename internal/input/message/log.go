@@ -47,7 +47,7 @@ func At(lines []string, i int) Crash {
 	if frames.aliasFrame() == "" {
 		frames = stackAfter(lines[i+1:])
 	}
-	crash := Crash{Message: text, Frame: frames.own()}
+	crash := Crash{Message: text, Frame: frames.own().name}
 	if alias := frames.aliasFrame(); alias != crash.Frame {
 		crash.FormerFrame = alias
 	}

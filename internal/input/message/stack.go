@@ -6,7 +6,7 @@ import (
 )
 
 var (
-	pythonFrame   = pattern(`^\s+File "(.*)", line \d+,? in <?(\w+)`)
+	pythonFrame   = pattern(`^\s+File "(.*)", line (\d+),? in <?(\w+)`)
 	pythonLibrary = pattern(`^<frozen|/lib(?:64)?/python[\d.]+/`)
 	// otherFrame matches a frame of Go, of Java or JavaScript, and of a C debugger or sanitizer.
 	otherFrame = pattern(`^(?:[\w.~%-]+/)*([\w%-]+\.\S+)\([^()]*\)$|^\s+at (?:\S+/)?([\w.$<>]+) ?\(|^\s*#\d+ +0x\w+ in ([\w:~]+)`)
@@ -36,6 +36,7 @@ var (
 // frame is a function of a stack, other than those of a runtime.
 type frame struct {
 	name      string
+	location  string // see Origin
 	installed string // the package, if a tool has installed its file
 
 	isEntry  bool // it only starts the program, so all crashes have it
@@ -46,13 +47,13 @@ type frame struct {
 // stack has the innermost frame first.
 type stack []frame
 
-// own returns the innermost function of the program itself, or "".
+// own returns the innermost frame of the program itself, or the zero value.
 //
 // That is the first one outside of installed packages. If there is none, the program may be an installed package too. Then the common
 // libraries are skipped. In JavaScript, so is the package that has raised the error.
-func (s stack) own() string {
+func (s stack) own() frame {
 	if f, ok := s.first(func(f frame) bool { return f.installed == "" && !f.isEntry }); ok {
-		return f.name
+		return f
 	}
 	isPackage := func(f frame) bool { return f.installed != "" && f.installed != builtIn }
 	raising, _ := s.first(isPackage)
@@ -61,10 +62,10 @@ func (s stack) own() string {
 		return isPackage(f) && !hasRaised && !commonLibrary().MatchString(f.installed)
 	}
 	if f, ok := s.first(mayBeProgram); ok {
-		return f.name
+		return f
 	}
 	f, _ := s.first(func(f frame) bool { return f.isEntry })
-	return f.name
+	return f
 }
 
 // aliasFrame returns the frame for the alias of a crash. It skips the libraries of Python, and no others.
@@ -97,9 +98,9 @@ func stackBefore(lines []string) (s stack) {
 		if len(m) == 0 || !strings.Contains(m[1], "-packages/") && pythonLibrary().MatchString(m[1]) {
 			continue
 		}
-		f := frame{name: m[2], isEntry: m[2] == "module"}
+		f := frame{name: m[3], location: locationOf(m[1], m[2]), isEntry: m[3] == "module"}
 		if strings.Contains(m[1], "-packages/") {
-			s = append(s, frame{name: m[2], installed: installedIn(m[1])})
+			s = append(s, frame{name: f.name, location: f.location, installed: installedIn(m[1])})
 			continue
 		}
 		f.isKnown = !f.isEntry || len(s) == 0

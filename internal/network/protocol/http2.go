@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"golang.org/x/net/http2/hpack"
+
+	"chaosctl/internal/input/traceparent"
 )
 
 const (
@@ -208,6 +210,7 @@ func (s *http2Side) decodeFields(kind, flags byte, body []byte) bool {
 type http2Fields struct {
 	method        string
 	path          string
+	traceID       string
 	isGRPC        bool
 	isInterim     bool
 	status        Status
@@ -220,6 +223,8 @@ func (h *http2Fields) note(field hpack.HeaderField) {
 		h.method = field.Value
 	case ":path":
 		h.path = field.Value
+	case "traceparent":
+		h.traceID = traceparent.Find(field.Value)
 	case ":status":
 		h.isInterim = strings.HasPrefix(field.Value, "1")
 		h.status = httpStatus(field.Value)
@@ -238,9 +243,11 @@ func (h *http2Fields) note(field hpack.HeaderField) {
 func (h *http2Fields) request() (protocol string, r Request) {
 	isMethodPath := strings.HasPrefix(h.path, "/") && strings.Count(h.path, "/") == 2 && isAlphanumeric(h.path, "/._")
 	if !h.isGRPC || !isMethodPath {
-		return HTTP, httpRequest(h.method, h.path)
+		r = httpRequest(h.method, h.path)
+		r.TraceID = h.traceID
+		return HTTP, r
 	}
 	_, method, _ := strings.Cut(h.path[1:], "/")
 	isRead := strings.HasPrefix(method, "Get") || strings.HasPrefix(method, "List") || strings.HasPrefix(h.path, "/grpc.health.")
-	return GRPC, Request{Name: h.path, IsRead: isRead}
+	return GRPC, Request{Name: h.path, IsRead: isRead, TraceID: h.traceID}
 }

@@ -15,6 +15,9 @@ type Request struct {
 	IsOneWay    bool   // the server does not respond to it
 	Stream      uint32 // 0 unless the connection carries independent requests, each of which the client can cancel
 
+	Statement string // in SQL: its text without values, if it reads or writes rows
+	TraceID   string // in a comment of SQL, or a header of HTTP/2; other protocols have it in their plain bytes
+
 	// IsConcurrent is set if PostgreSQL commits it in several steps, as it does CREATE INDEX CONCURRENTLY.
 	IsConcurrent bool
 

@@ -127,7 +127,7 @@ func (l *sqlLexer) scan() sqlToken {
 	case first == '$' && !l.isMySQL:
 		l.skipDollar()
 	case isDigit(first):
-		l.scanWord()
+		l.skipNumber()
 	case isWordByte(first):
 		return sqlToken{kind: sqlWord, text: l.scanWord()}
 	default:
@@ -147,6 +147,15 @@ func (l *sqlLexer) scanWord() string {
 	word := l.rest[:end]
 	l.rest = l.rest[end:]
 	return word
+}
+
+// skipNumber includes a fraction. In MySQL, a name may begin with a digit, as in 1st.orders.
+func (l *sqlLexer) skipNumber() {
+	word := l.scanWord()
+	if consistsOf(word, "0123456789") && strings.HasPrefix(l.rest, ".") {
+		l.rest = l.rest[1:]
+		l.scanWord()
+	}
 }
 
 func (l *sqlLexer) scanQuoted(hasEscapes bool) string {

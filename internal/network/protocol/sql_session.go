@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"chaosctl/internal/input/traceparent"
 )
 
 const (
@@ -30,6 +32,8 @@ const (
 type statement struct {
 	name       string
 	sent       string // see Request
+	text       string // as Request.Statement
+	traceID    string
 	cancels    string
 	obstacle   Obstacle
 	effect     effect
@@ -47,7 +51,7 @@ func (s statement) request() Request {
 	return Request{
 		Name: s.name, IsHandshake: s.effect == setsUp, IsRead: s.effect == controls || s.effect == reads,
 		MayCommit: s.mayCommit, Cancels: s.cancels, Sources: s.sources, sent: s.sent, obstacle: s.obstacle,
-		IsConcurrent: s.risk.isConcurrent,
+		IsConcurrent: s.risk.isConcurrent, Statement: s.text, TraceID: s.traceID,
 	}
 }
 
@@ -63,7 +67,7 @@ func (s statement) ofLength(length int) statement {
 }
 
 func (s statement) preparation() statement {
-	return statement{name: "PREPARE " + s.name, sent: "PREPARE " + s.unmasked(), effect: setsUp}
+	return statement{name: "PREPARE " + s.name, sent: "PREPARE " + s.unmasked(), text: s.text, effect: setsUp}
 }
 
 // transaction names a commit after the last statement that wrote. It ignores responses, so that no name depends on their timing.
@@ -134,7 +138,9 @@ func (s *sqlSession) lexer(query string) sqlLexer {
 func (s *sqlSession) parse(query string) statement {
 	l := s.lexer(query)
 	l.nextStatement()
-	return s.parseNext(&l)
+	parsed := s.parseNext(&l)
+	parsed.traceID = traceparent.Find(query)
+	return parsed
 }
 
 // runQuery names a query after the first of its statements with the greatest effect.
@@ -146,9 +152,11 @@ func (s *sqlSession) runQuery(query string) statement {
 		next := s.run(s.parseNext(&l))
 		mayCommit := chosen.mayCommit || next.mayCommit
 		sources := slices.Concat(chosen.sources, next.sources)
+		text := shortenText(strings.Trim(chosen.text+"; "+next.text, "; "))
 		if next.effect > chosen.effect {
 			chosen = next
 		}
+		chosen.text = text
 		chosen.mayCommit = mayCommit
 		chosen.sources = sources[:min(len(sources), maxSources)]
 		chosen.hasSeveral = true
@@ -156,6 +164,7 @@ func (s *sqlSession) runQuery(query string) statement {
 	if chosen.hasSeveral {
 		chosen.risk = s.riskOfQuery(query)
 	}
+	chosen.traceID = traceparent.Find(query)
 	return chosen
 }
 
@@ -189,6 +198,7 @@ func parseWithValues(l *sqlLexer) statement {
 	s := parseStatement(l)
 	s.risk = riskOf(s, start)
 	s.sources = sourcesOf(start)
+	s.text = textOf(start)
 	if strings.Contains(s.name, "*") {
 		start.keepsValues = true
 		sent := parseStatement(&start).name

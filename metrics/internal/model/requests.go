@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"time"
 
 	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/harshness"
@@ -74,6 +73,7 @@ type Traffic struct {
 	own        map[string][]*history.Request
 	taken      map[string]*history.Request // the last one with which a worker has taken each key
 	kinds      []*requestKind
+	units      []unit                                    // nil until Of needs them
 	inFlight   map[*history.Request][]*history.Operation // the results of InFlight so far
 }
 
@@ -270,23 +270,4 @@ func (t *Traffic) hasCompleted(task Task, name string, w history.FaultWindow) bo
 	}
 	mayHaveLostCaller := slices.Contains(w.Nodes, caller) && harshness.EndsNodes(w) && sent[0].Sent <= effect.Until
 	return !mayHaveLostCaller || t.m.Roles.Of(caller).Serves && len(task) == 1 && task[0].Outcome == history.OK
-}
-
-// Of returns the requests that an operation has caused, as far as its key or the absence of other operations shows that.
-func (t *Traffic) Of(task Task, hit *history.Request) (all []*history.Request) {
-	const afterHit = 2 * time.Second // in which a worker's retry usually comes
-	for i := range t.m.Requests {
-		r := &t.m.Requests[i]
-		isDuring := task.overlaps(Interval{From: r.Sent, Until: r.Sent})
-		isOfWorker := r.From == hit.From && !task.overlaps(lifeOf(hit)) && task[0].Invoked <= r.Sent && r.Sent <= hit.Sent+afterHit
-		switch {
-		case r == hit, t.IsOwn(r, task):
-		case len(r.Keys) == 0 && isDuring && t.m.Roles.Of(r.From).Serves && len(t.InFlight(r)) == 1:
-		case len(r.Keys) == 0 && isOfWorker && !r.IsRead && len(t.InFlight(hit)) <= 1:
-		default:
-			continue
-		}
-		all = append(all, r)
-	}
-	return all
 }

@@ -34,6 +34,7 @@ type Selection struct {
 
 	trace      message.Trace // since the last message
 	last       *numberedLine // that message, if it was the first of its kind
+	lastText   string        // its whole line
 	endsThread bool          // that message was Python's "Exception in thread"
 }
 
@@ -79,16 +80,17 @@ func (s *Selection) AddHealthy(role, text string) {
 	}
 }
 
-// Add takes a line of a log, and its time in the cycle. Of a stack, it keeps only the first own function, with the panic or exception.
+// Add takes a line of a log, and its time in the cycle. Of a stack, it keeps only the first own frame, with the panic or exception.
 func (s *Selection) Add(log Log, text string, at time.Duration) {
 	if strings.TrimSpace(text) == "" || strings.HasPrefix(text, "[signal ") || s.trace.Add(text) {
 		return
 	}
-	frame := s.trace.FrameOfNext()
+	origin := s.trace.OriginOfNext()
 	s.endTrace()
 	s.last = s.addMessage(log, text, at)
-	if s.last != nil && frame != "" {
-		s.last.Frame = s.Redact(frame)
+	s.lastText = text
+	if s.last != nil && origin.Function != "" {
+		s.setOrigin(origin)
 		if s.endsThread { // even a reset connection is no routine then
 			s.last.Level = history.LevelError
 		}
@@ -98,10 +100,15 @@ func (s *Selection) Add(log Log, text string, at time.Duration) {
 
 func (s *Selection) endTrace() {
 	if s.last != nil && s.last.Frame == "" {
-		s.last.Frame = s.Redact(s.trace.FrameOfPrevious())
+		s.setOrigin(s.trace.OriginOfPrevious(s.lastText))
 	}
 	s.last = nil
 	s.trace = message.Trace{}
+}
+
+func (s *Selection) setOrigin(o message.Origin) {
+	s.last.Frame = clip.Head(s.Redact(o.Function), maxText)
+	s.last.Location = clip.Head(s.Redact(o.Location), maxText)
 }
 
 // addMessage returns nil unless the line is the first of an unusual kind.
@@ -137,6 +144,7 @@ func (s *Selection) describe(log Log, text string, at time.Duration, l history.O
 	l.Node = log.Node
 	l.At = at
 	l.Line = clip.Head(parsed.Text, maxText)
+	l.TraceID = parsed.TraceID
 	if log.Node < 0 {
 		l.Source = log.Label
 	}
