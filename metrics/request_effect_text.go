@@ -26,8 +26,11 @@ func describeRequest(w history.FaultWindow, roles history.Roles) string {
 	if len(hit.Next) == 0 {
 		return fmt.Sprintf("%s; %s sent no further request", words, caller)
 	}
-	return fmt.Sprintf("%s; next, %s sent %s", words, caller, strings.Join(hit.Next, ", "))
+	return fmt.Sprintf("%s%s%s sent %s", words, NextRequests, caller, strings.Join(hit.Next, ", "))
 }
+
+// NextRequests begins the last part of DescribeEffect, which lists the caller's requests after a hit.
+const NextRequests = "; next, "
 
 func outcomeOf(hit history.RequestHit, count int64) string {
 	words := hit.Outcome

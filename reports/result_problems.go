@@ -84,6 +84,7 @@ func (r result) example(f metrics.Failure, isFirst bool) (all []screen.Paragraph
 	reason, response := cutResponse(f.Reason)
 	all = append(all, paragraph("  ", reason).Worth(worth), paragraph("  ", response).Worth(worth+worthResponse))
 	for _, sentence := range Evidence(f) {
+		sentence = strings.TrimSuffix(sentence, "; "+response) // that of a surplus repeats it
 		all = append(all, paragraph("  ", sentence).Worth(worth))
 	}
 	if f.Reproducer != "" && r.style.ShortPath != nil {

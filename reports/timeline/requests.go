@@ -43,6 +43,17 @@ func requestEvents(s metrics.Symptom) (events []Event) {
 	return events
 }
 
+// dropNextRequests leaves out what a caller sent after the guilty request, if the story has the operation's own requests. The caller's
+// may belong to the next operation.
+func (t *Timeline) dropNextRequests() {
+	s := t.Failures[0]
+	for i, e := range t.Events {
+		if hitsRequestOf(s, e) && s.Interruption.Key != "" {
+			t.Events[i].Words, _, _ = strings.Cut(e.Words, metrics.NextRequests)
+		}
+	}
+}
+
 // hitsRequestOf reports whether an event is a fault at the request of a failure.
 func hitsRequestOf(s metrics.Symptom, e Event) bool {
 	return s.Interruption != nil && slices.ContainsFunc(e.Requests, func(hit history.RequestHit) bool {

@@ -60,6 +60,7 @@ func (t *Timeline) addStory(h *history.History, passed *PassedKinds) {
 	t.prioritizeCalls(focus)
 	t.prioritizeOffender()
 	t.markNeedless()
+	t.dropNextRequests()
 	t.Events = slices.Concat(t.Events, lossEvents(t.Failures), diskEvents(t.Failures[0]), requestEvents(t.Failures[0]),
 		t.outputEvents(h, passed, focus), t.namedEvents(h))
 	slices.SortStableFunc(t.Events, func(a, b Event) int { return cmp.Compare(a.At, b.At) })

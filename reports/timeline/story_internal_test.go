@@ -1,6 +1,7 @@
 package timeline
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -36,5 +37,18 @@ func TestStoryKeepsAnEarlyPowerCutButNotTheFilesOfAnotherFailure(t *testing.T) {
 	events := storyOfChain(metrics.Symptom{}, other)
 	if len(events) != 5 || events[0].Priority != firstPriority {
 		t.Errorf("got %+v", events)
+	}
+}
+
+func TestStoryOfAnOperationLacksTheNextRequestsOfItsCaller(t *testing.T) {
+	hit := history.RequestHit{Name: "COMMIT", Outcome: "response lost", Next: []string{"BEGIN"}}
+	h := &history.History{FaultWindows: []history.FaultWindow{{Effective: true, Requests: []history.RequestHit{hit}}}}
+	for key, want := range map[string]string{"": "sent BEGIN", "chaos-c1.1": "COMMIT: response lost"} {
+		story := Timeline{Failures: []metrics.Symptom{{}}, Events: faults(h)}
+		story.Failures[0].Interruption = &metrics.Interruption{Request: "api → db: COMMIT", Key: key}
+		story.addStory(h, nil)
+		if got := story.Events[0].Words; !strings.HasSuffix(got, want) {
+			t.Errorf("with the key %q: got %q, want the end %q", key, got, want)
+		}
 	}
 }
