@@ -49,7 +49,7 @@ func (s stack) origin() Origin {
 	return Origin{Function: own.name, Location: own.location}
 }
 
-// locatedFrameAt knows more frames than frameAt, which must keep the signatures of earlier releases.
+// locatedFrameAt knows more frames than frameAt. Adding them there would change signatures, and so break the entries of known failures.
 func locatedFrameAt(lines []string, i int) frame {
 	line := lines[i]
 	if f, isFrame := frameAt(lines, i); isFrame {
