@@ -7,11 +7,11 @@ import (
 	"chaosctl/metrics/internal/model"
 )
 
-// Signature and Scope are the parts of a failure.ID.
-type (
-	Signature = failure.Signature
-	Scope     = failure.Scope
-)
+// Signature is the part of a failure.ID that checkers give their findings.
+type Signature = failure.Signature
+
+// Scope is the other part of a failure.ID.
+type Scope = failure.Scope
 
 // Symptom is the earliest sign of one failure in a cycle.
 type Symptom struct {
