@@ -2,7 +2,9 @@ package chaostest
 
 import (
 	"path/filepath"
+	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	chaos "chaosctl"
@@ -12,13 +14,14 @@ import (
 	"chaosctl/reports"
 	"chaosctl/runner"
 	"chaosctl/runner/campaign"
-	"chaosctl/runner/reproducer"
 )
 
 // Regressions replays each reproducer in the folder that the system names under "regressions", as a subtest with the name of its file.
-// A subtest fails unless its failure is fixed, and is skipped if its faults have no effect any more.
+// A subtest fails unless its failure is fixed, and is skipped if its faults have no effect any more. The reproducers with a fault at a
+// request of one operation share a cluster.
 //
-// The campaign names the system, its programs, its settings and its faults' files. Its Cycles and For limit each subtest.
+// The campaign names the system, its programs, its settings and its faults' files. Its Cycles limit each subtest. For limits each
+// one that runs alone, and those on a shared cluster together.
 func Regressions(t *testing.T, c chaos.Campaign) {
 	t.Helper()
 	registry := runner.Registry(mustHaveMain(t).registry)
@@ -29,36 +32,62 @@ func Regressions(t *testing.T, c chaos.Campaign) {
 	if service.Regressions == "" {
 		t.Fatalf("chaostest: %s names no folder under regressions", service.Name)
 	}
-	paths, err := reproducer.List(service.Regressions)
+	stop, kill := limit(t)
+	q := campaign.Request(c)
+	q.Out = newOut(t, q.Out, func() bool { return true })
+	groups, err := campaign.GroupReproducers(feature.AllowProbes(kill), registry, service.Regressions, q)
 	must(t, err)
-	for _, path := range paths {
-		name, _ := filepath.Rel(service.Regressions, path) // it is below
-		t.Run(subtestName(name), func(t *testing.T) { replay(t, registry, path, campaign.Request(c)) })
+	for _, g := range groups {
+		var result chaos.Result
+		replay := sync.OnceValue(func() error { // only if -run selects one of its subtests
+			plan, err := g.Plan(q)
+			if err != nil {
+				return err
+			}
+			r, err := plan.Run(kill, campaign.Options{Stop: stop.Done()})
+			result = chaos.Result{Summary: r.Summary, StopReason: r.StopReason, Dir: plan.Dir}
+			return err
+		})
+		for i, name := range g.Names {
+			t.Run(subtestName(name), func(t *testing.T) {
+				must(t, replay())
+				reportReplay(t, result, i, filepath.Join(service.Regressions, name))
+			})
+		}
+		if isUnexplained(result.Summary) {
+			t.Errorf("the verdict of the tests on a shared cluster is %s\n%s", result.Summary.Verdict, explain(result))
+		}
 	}
 }
 
 func subtestName(file string) string { return strings.TrimSuffix(file, filepath.Ext(file)) }
 
-func replay(t *testing.T, registry runner.Registry, path string, q campaign.Request) {
+// reportReplay ends the subtest of one reproducer of a group.
+func reportReplay(t *testing.T, result chaos.Result, index int, path string) {
 	t.Helper()
-	stop, kill := limit(t)
-	q.Out = newOut(t, q.Out, func() bool { return true })
-	f, err := campaign.OpenReproducer(feature.AllowProbes(kill), registry, path, q)
-	must(t, err)
-	plan, err := f.Replay(q)
-	must(t, err)
-	result, err := plan.Run(kill, campaign.Options{Stop: stop.Done()})
-	must(t, err)
-	switch r := result.Summary.Replay; r.Outcome {
+	r := result.Summary.Replay
+	if r == nil {
+		r = &result.Summary.Regressions[index]
+	}
+	switch r.Outcome {
 	case metrics.Fixed:
 	case metrics.Unchanged:
 		t.Log(r.Reason)
 	case metrics.Stale:
 		t.Skip(r.Reason)
 	default:
-		details := explain(chaos.Result{Summary: result.Summary, StopReason: result.StopReason, Dir: plan.Dir})
-		t.Fatalf("%s\n%s\nRepeat     chaosctl replay %s", termtext.EscapeCI(r.Reason), details, reports.ShellQuote(path))
+		t.Fatalf("%s\n%s\nRepeat     chaosctl replay %s", termtext.EscapeCI(r.Reason), explain(result), reports.ShellQuote(path))
 	}
+}
+
+// isUnexplained reports whether no single test accounts for the verdict of a shared cluster. A bug may need the faults of two tests.
+func isUnexplained(s metrics.Summary) bool {
+	explains := func(r metrics.Repetition) bool { return hasFailed(r) || r.Inconclusive && s.Verdict != metrics.Fail }
+	return len(s.Regressions) > 0 && s.Verdict != metrics.Pass && !slices.ContainsFunc(s.Regressions, explains)
+}
+
+func hasFailed(r metrics.Repetition) bool {
+	return r.Outcome == metrics.SameFailure || r.Outcome == metrics.OtherFailure
 }
 
 // reportRegressions gives each reproducer that a campaign has run a subtest. A known failure fails none.
@@ -70,10 +99,10 @@ func reportRegressions(tb testing.TB, s metrics.Summary) {
 	}
 	for _, r := range s.Regressions {
 		t.Run(subtestName(r.Reproducer), func(t *testing.T) {
-			switch hasFailed := r.Outcome == metrics.SameFailure || r.Outcome == metrics.OtherFailure; {
-			case hasFailed && s.Verdict == metrics.Fail:
+			switch {
+			case hasFailed(r) && s.Verdict == metrics.Fail:
 				t.Error(termtext.EscapeCI(r.Reason))
-			case hasFailed, r.Passed == 0:
+			case hasFailed(r), r.Passed == 0:
 				t.Skip(r.Reason)
 			}
 		})

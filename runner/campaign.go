@@ -41,6 +41,8 @@ type Course struct {
 	Repeat *repeat.Task `json:"repeat,omitempty"`
 	// Regressions are the failures that the campaign looks for first.
 	Regressions []repeat.Task `json:"regressions,omitempty"`
+	// OnlyRegressions means that the campaign runs nothing else, and passes only if each of those is fixed.
+	OnlyRegressions bool `json:"only_regressions,omitempty"`
 	// Sweep is set by the command crash-points.
 	Sweep *Sweep `json:"sweep,omitempty"`
 

@@ -30,11 +30,11 @@ func (s Shard) withCutoff(ctx context.Context) (context.Context, context.CancelF
 // lastStart returns the time after which neither a cycle nor a further round of the search begins. Silent faults need more time,
 // and so may the control for losses.
 func (s Shard) lastStart(number int) time.Time {
-	if !s.Campaign.isSearch() || s.Purpose != "" || s.Generated == nil || s.Until.IsZero() {
+	if s.Generated == nil || s.Until.IsZero() {
 		return s.Until
 	}
 	reserve := s.Reserves[number]
-	if allowance := s.scheduleOf(number).Allowance; allowance > 0 {
+	if allowance := s.scheduleOf(number).Allowance; allowance > 0 && s.Campaign.isSearch() && s.Purpose == "" {
 		reserve = max(reserve, cycle.Reserve(s.Campaign.MaxRecovery+allowance))
 	}
 	return s.Until.Add(-reserve)

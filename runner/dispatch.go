@@ -148,7 +148,7 @@ func (r *run) launchNext(ctx context.Context, s source) bool {
 		l.batch = r.loss.batch
 	}
 	if r.pool == nil { // a pool can only stop all of its shards
-		t.EndsAtFailure = t.trial != nil || r.options.Reduce != nil && (r.plan.For > 0 || r.plan.FailFast)
+		t.EndsAtFailure = t.trial != nil || t.IsShared || r.options.Reduce != nil && (r.plan.For > 0 || r.plan.FailFast)
 		l.stop = l.batch.stop
 	}
 	go l.run(ctx, r.options.Launcher)
@@ -184,7 +184,9 @@ func (r *run) receive(ctx context.Context, d delivery) error {
 // replace launches the tries after one that has ended. Work that has begun keeps its place, even beyond the capacity.
 func (r *run) replace(ctx context.Context, ended *try, next int) error {
 	r.running--
+	ended.hasEnded = true
 	switch {
+	case ended.IsShared: // its source plans the rest again
 	case ended.trial != nil:
 		ended.trial.running--
 	case ended.giveBack != nil && r.results.hasFailed[cycleID{cycle: next - 1}]:

@@ -37,6 +37,11 @@ func (s *taskSource) next() *try {
 	if texts == nil {
 		return nil
 	}
+	return s.tryOf(texts, limit)
+}
+
+// tryOf returns a try that runs some schedules on one cluster.
+func (s *taskSource) tryOf(texts []string, limit timeLimit) *try {
 	shard := s.plan.shard(0, s.numbers.take(len(texts))).withGenerated(s.purpose, texts)
 	shard.Until = limit.deadline
 	shard.Disk = s.tally.Disk()
@@ -101,81 +106,4 @@ func (s *replaySource) report(facts *metrics.CampaignInfo) {
 	if !s.plan.Repeat.IsMeasurement {
 		facts.Replay = new(s.tally.Result(facts.Stopped != ""))
 	}
-}
-
-// regressionShare divides the time and the cycles of a campaign. Beyond that part, a regression test gets only the tries that it owes.
-const regressionShare = 3
-
-// regressionTest is the source of one element of Campaign.Regressions.
-type regressionTest struct {
-	taskSource
-	task repeat.Task
-}
-
-func (s *regressionTest) next() *try {
-	if s.tally.Tries() > 0 && !s.tally.OwesTry() && !s.isWithinShare() {
-		return nil
-	}
-	return s.taskSource.next()
-}
-
-func (s *regressionTest) isWithinShare() bool {
-	p := s.plan
-	cycles := s.numbers.next - s.numbers.first
-	if p.For == 0 {
-		return cycles < p.planned()/regressionShare
-	}
-	spent := p.For - time.Until(s.limit.deadline)
-	return spent < p.For/regressionShare && cycles < p.Cycles/regressionShare
-}
-
-func (s *regressionTest) add(r *metrics.Record) {
-	if s.has(r) {
-		s.tally.Add(*r)
-	}
-}
-
-// has goes by the schedule, because a cycle is evidence for all tests that share it, and a record need not have a purpose.
-func (s *regressionTest) has(r *metrics.Record) bool { return r.Generated && s.tally.Has(*r) }
-
-func (s *regressionTest) report(facts *metrics.CampaignInfo) {
-	result := s.tally.Result(facts.Stopped != "")
-	result.Inconclusive = result.Outcome == metrics.NotRun || result.Outcome == metrics.Unproven && result.Passed == 0
-	if s.task.Skipped != nil { // the user may have asked for that
-		result.Inconclusive = s.task.Skipped.Inconclusive
-	}
-	facts.Regressions = append(facts.Regressions, result)
-}
-
-// regressionSource runs the tries of Campaign.Regressions in turn.
-type regressionSource struct {
-	alternate
-	tests   []*regressionTest
-	numbers *numbering
-}
-
-func newRegressionSource(p *Plan, numbers *numbering, limit *timeLimit) *regressionSource {
-	s := &regressionSource{numbers: numbers}
-	for _, task := range p.Regressions {
-		tries := taskSource{plan: p, purpose: metrics.ForRegression, tally: repeat.NewTally(task), numbers: numbers, limit: limit}
-		test := &regressionTest{taskSource: tries, task: task}
-		s.tests = append(s.tests, test)
-		s.order = append(s.order, test)
-	}
-	return s
-}
-
-// add also restores the numbering of a resumed campaign.
-func (s *regressionSource) add(r *metrics.Record) {
-	s.alternate.add(r)
-	if r.Cycle >= s.numbers.end {
-		return
-	}
-	for _, test := range s.tests {
-		if test.has(r) {
-			s.numbers.skip(r.Cycle)
-			return
-		}
-	}
-	s.numbers.endBefore(r.Cycle)
 }

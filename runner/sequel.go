@@ -19,7 +19,7 @@ type generatedCycles struct {
 	Surveyed  []int          `json:"surveyed,omitempty"` // those that record a survey
 	// Limits are the times after which the load of a cycle begins no further round.
 	Limits map[int]time.Duration `json:"limits,omitempty"`
-	// Reserves are the times before Shard.Until that cycles leave to the control for losses.
+	// Reserves are the times before Shard.Until that cycles leave to the control for losses, or regression tests to their campaign.
 	Reserves map[int]time.Duration `json:"reserves,omitempty"`
 	// Baselines spare each cluster the undisturbed runs of the survey.
 	Baselines json.RawMessage `json:"baselines,omitempty"`

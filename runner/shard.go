@@ -43,6 +43,8 @@ type Shard struct {
 	Foreseen     []string `json:"foreseen,omitempty"`
 	// Purpose is set if the last cycle repeats a failure. Its faults then wait for their events and nodes as named ones do.
 	Purpose metrics.Purpose `json:"purpose,omitempty"`
+	// IsShared means that each cycle repeats a failure, and not only the last one.
+	IsShared bool `json:"shared,omitempty"`
 	// Disk is the one on which that failure has happened, as in cycle.Host.
 	Disk string `json:"disk,omitempty"`
 	// EndsAtFailure makes the shard leave the cycles after a failed one to another sandbox.
@@ -107,7 +109,7 @@ func (s Shard) tryOf(number int) cycle.Try {
 		return t
 	}
 	t.Policy = search.Policy()
-	if s.Purpose != "" && number == s.Last {
+	if s.Purpose != "" && (number == s.Last || s.IsShared) {
 		t.Policy = search.RepeatPolicy()
 	}
 	switch {

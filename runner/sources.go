@@ -11,22 +11,23 @@ func newSource(p *Plan, pool Pool, limit *timeLimit) source {
 	switch {
 	case p.Repeat != nil:
 		return newReplaySource(p, limit)
+	case p.OnlyRegressions:
+		return newRegressionSource(p, numbers, limit, order{})
 	case p.Search != nil:
-		return order{newRegressionSource(p, numbers, limit), newSearchSource(p, numbers, limit, pool == nil)}
+		return newRegressionSource(p, numbers, limit, newSearchSource(p, numbers, limit, pool == nil))
 	}
 	// Named faults keep their planned numbers, on which their random choices depend. Regression tests get the later ones, if there are any.
 	regressionNumbers := numbers
 	if p.For == 0 || p.Cycles < MaxCycles {
 		regressionNumbers = newNumbering(p.First+p.Cycles, math.MaxInt)
 	}
-	regressions := newRegressionSource(p, regressionNumbers, limit)
 	switch {
 	case p.For > 0:
-		return order{regressions, newAdaptiveSource(p, numbers, limit)}
+		return newRegressionSource(p, regressionNumbers, limit, newAdaptiveSource(p, numbers, limit))
 	case pool != nil:
-		return order{regressions, newPoolSource(p, pool)}
+		return newRegressionSource(p, regressionNumbers, limit, newPoolSource(p, pool))
 	}
-	return order{regressions, newFixedSource(p)}
+	return newRegressionSource(p, regressionNumbers, limit, newFixedSource(p))
 }
 
 // timeLimit says when the last cycle may begin. The zero value is no limit.

@@ -1,12 +1,17 @@
 package cli
 
 import (
+	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
+	"chaosctl/internal/stdlib/each"
+	"chaosctl/reports"
 	"chaosctl/runner/campaign"
 	"chaosctl/runner/reproducer"
 	"chaosctl/runner/tools/crashcommand"
@@ -22,7 +27,10 @@ of luck is below 1 %. Only cycles whose faults had an effect count.
 With the folder of a campaign, the first cycle makes the same random choices as the stored one, after the
 cycles before it on its cluster. A cycle that had passed runs once, and so does any on an existing service.
 
+With a folder of reproducers, it replays each. Those with a fault at a request of one operation share a cluster.
+
 EXAMPLES
+   chaosctl replay regressions
    chaosctl replay regressions/lost-writes.yaml
    chaosctl replay regressions/lost-writes.yaml --system fixed-service.yaml
    chaosctl replay runs/nightly --cycle 7 --system my-service.yaml
@@ -51,6 +59,9 @@ func replayCommand(env Env) *cli.Command {
 			if stored, isCommand := crashcommand.Open(c.Args().First()); isCommand {
 				return commandSweeper{env}.replayCommandSweep(c, stored)
 			}
+			if isReproducerFolder(c.Args().First()) {
+				return env.replayFolder(c)
+			}
 			plan, err := planReplay(env, c)
 			if err != nil {
 				return err
@@ -70,6 +81,42 @@ func replacementFlags(env Env) []cli.Flag {
 		setFlag(), faultFileFlag(), pluginsFlag(), labFlag(env),
 		&cli.StringFlag{Name: flagOut, DefaultText: "the campaign's folder, else " + campaign.DefaultOut + "; for a command, as in crash-points", Usage: "store the cycles below `FOLDER`"},
 	}
+}
+
+func isReproducerFolder(path string) bool {
+	if exists(filepath.Join(path, reports.CampaignFile)) || exists(filepath.Join(path, reports.RecordsFile)) {
+		return false
+	}
+	files, _ := reproducer.List(path) // any other path gets its error as a campaign
+	return len(files) > 0
+}
+
+// replayFolder goes on after a verdict or a refusal. A failure outranks the refusal of another reproducer.
+func (env Env) replayFolder(c *cli.Context) error {
+	if err := refuseSelection(c); err != nil {
+		return err
+	}
+	groups, err := campaign.GroupReproducers(c.Context, env.Registry, c.Args().First(), replacements(c))
+	all := failures(err)
+	for _, g := range groups {
+		if priority(exitStatus(all)) > priority(exitRefused) {
+			break
+		}
+		fmt.Fprintln(env.Stderr, "replaying", oneLine(strings.Join(g.Names, ", ")))
+		plan, err := g.Plan(replacements(c))
+		if err == nil {
+			env.warn(plan.Warnings)
+			err = env.runPlan(c, plan)
+		}
+		all = append(all, failures(err)...)
+	}
+	hasFailed := slices.ContainsFunc(all, func(f *failure) bool { return f.status == exitFail })
+	return errors.Join(each.Map(all, func(f *failure) error {
+		if hasFailed && f.status == exitRefused {
+			return &failure{exitFail, f.code, f.err}
+		}
+		return f
+	})...)
 }
 
 func planReplay(env Env, c *cli.Context) (*campaign.Plan, error) {
@@ -110,11 +157,18 @@ func isFile(path string) bool {
 	return !info.IsDir()
 }
 
-func openReproducer(env Env, c *cli.Context) (*campaign.Failure, error) {
+func refuseSelection(c *cli.Context) error {
 	for _, flag := range []string{flagCycle, flagFault, flagFailedCheck} {
 		if c.IsSet(flag) {
-			return nil, usageError("--%s selects a failure of a campaign, but a reproducer has only one", flag)
+			return usageError("--%s selects a failure of a campaign, but a reproducer has only one", flag)
 		}
+	}
+	return nil
+}
+
+func openReproducer(env Env, c *cli.Context) (*campaign.Failure, error) {
+	if err := refuseSelection(c); err != nil {
+		return nil, err
 	}
 	return campaign.OpenReproducer(c.Context, env.Registry, c.Args().First(), replacements(c))
 }

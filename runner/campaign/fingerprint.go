@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/runner/repeat"
 	"chaosctl/runner/reproducer"
 )
 
@@ -88,21 +89,20 @@ func identify(s *reproducer.System, p *Plan) {
 }
 
 // compareWithFailed tells the task of a replay what has changed since its reproducer was written. Each hash is optional.
-func compareWithFailed(p *Plan) {
-	s := p.replayed.failed
+func compareWithFailed(p *Plan, task *repeat.Task, s reproducer.System) {
 	hasChanged := func(r reproducer.Reference) bool {
 		return !filepath.IsLocal(r.Path) || reproducer.Hash(filepath.Join(p.Folder, r.Path)) != r.SHA256
 	}
 	if s.Fingerprint == "" || slices.ContainsFunc(s.Inputs, hasChanged) {
 		return
 	}
-	p.Repeat.SeemsUnchanged = s.Fingerprint == fingerprint(p)
-	if p.Repeat.SeemsUnchanged || s.ServiceHash == "" || !p.Place.IsDisposable() {
+	task.SeemsUnchanged = s.Fingerprint == fingerprint(p)
+	if task.SeemsUnchanged || s.ServiceHash == "" || !p.Place.IsDisposable() {
 		return
 	}
 	service, judging := partFingerprints(p)
-	p.Repeat.SeemsUnchanged = service == s.ServiceHash
-	if p.Repeat.SeemsUnchanged && judging != s.JudgingHash {
-		p.Repeat.Weakening = cmp.Or(p.Repeat.Weakening, onlyJudgingChanged)
+	task.SeemsUnchanged = service == s.ServiceHash
+	if task.SeemsUnchanged && judging != s.JudgingHash {
+		task.Weakening = cmp.Or(task.Weakening, onlyJudgingChanged)
 	}
 }

@@ -47,7 +47,7 @@ type reducer struct {
 
 // addReducer lets a run spend time on its failures, unless it repeats one.
 func addReducer(o *runner.Options, p *Plan, data *dataKeeper) {
-	isReplay := p.Repeat != nil || p.Search != nil && p.Search.Replayed != nil
+	isReplay := p.Repeat != nil || p.OnlyRegressions || p.Search != nil && p.Search.Replayed != nil
 	if isReplay || p.Sweep != nil || !p.Place.IsDisposable() {
 		return
 	}

@@ -16,6 +16,7 @@ import (
 	"chaosctl/runner"
 	"chaosctl/runner/repeat"
 	"chaosctl/runner/reproducer"
+	"chaosctl/runner/schedule"
 )
 
 // maxRegressions bounds the files of one folder, all of which are stored with each campaign.
@@ -93,8 +94,18 @@ func regressionTask(ctx context.Context, file reproducer.File, p *Plan) (repeat.
 	if err != nil {
 		return cannotRun(file, err), nil
 	}
+	task.IsAtRequest = isAtRequest(c, p.Plan)
 	addReadings(&task, file, c, p, 1)
 	return task, nil
+}
+
+// isAtRequest reports whether a case needs no more than any cluster of a plan, and each of its faults hits a request of an operation
+// that runs alone.
+func isAtRequest(c reproducer.Case, p *runner.Plan) bool {
+	hasLoad := func(r schedule.Round) bool { return r.Operation() == "" }
+	lacksAim := func(f fault.Fault) bool { return f.Param("request") == "" }
+	suitsCluster := len(c.Before) == 0 && c.Nodes == p.Nodes && c.Quorum == p.Quorum && p.Place.IsDisposable()
+	return suitsCluster && !slices.ContainsFunc(c.Schedule().Rounds, hasLoad) && !slices.ContainsFunc(c.Faults(), lacksAim)
 }
 
 // leftOut returns the task of a regression test that the user does not want.

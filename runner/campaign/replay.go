@@ -25,9 +25,11 @@ const replaysFolder = "replays"
 
 // replayed says what a replay runs.
 type replayed struct {
-	program string            // for people
-	file    string            // the path of its reproducer, if it has one
-	failed  reproducer.System // only of the replay of a reproducer
+	program string // for people
+	file    string // the path of its reproducer, if it has one
+	folder  string // that has the reproducers of a ReplayGroup
+
+	failed map[*repeat.Task]reproducer.System // only for tasks that come from a reproducer
 }
 
 // ReplayCampaign returns a plan that runs a cycle of a stored campaign again. If that has failed, the plan goes on until it knows whether
@@ -116,8 +118,9 @@ func (f *Failure) Replay(user Request) (*Plan, error) {
 	p.ID = "replay-" + time.Now().UTC().Format(folderTime)
 	p.Dir = filepath.Join(f.Plan.Dir, replaysFolder, p.ID)
 	p.replayed.program = describeProgram(&p)
-	p.replayed.failed = f.File.System
-	return &p, f.repeatIn(&p, user)
+	err := f.repeatIn(&p, user)
+	p.replayed.failed = map[*repeat.Task]reproducer.System{p.Repeat: f.File.System}
+	return &p, err
 }
 
 // repeatIn makes a plan look for the failure.

@@ -1,6 +1,7 @@
 package campaign
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -58,7 +59,7 @@ func reproducerFor(p *Plan, s *metrics.Summary, failed metrics.Failure) (path st
 	}
 	for _, r := range s.Regressions {
 		if r.Outcome == metrics.SameFailure && r.Signature.Matches(failed.Signature) {
-			path := filepath.Join(p.Service.Regressions, r.Reproducer)
+			path := filepath.Join(cmp.Or(p.replayed.folder, p.Service.Regressions), r.Reproducer)
 			test, _ := reproducer.Read(path) // it has just run
 			if test.ID().Is(failed.ID(), failure.Alike|failure.OtherSignature) {
 				return path, nil

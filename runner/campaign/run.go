@@ -92,8 +92,8 @@ func (p *Plan) Run(ctx context.Context, o Options) (result runner.Result, err er
 		return result, err
 	}
 	isResumed := p.isStored
-	if p.Repeat != nil && !isResumed {
-		compareWithFailed(p)
+	for task, failed := range p.replayed.failed {
+		compareWithFailed(p, task, failed)
 	}
 	lock, err := p.Begin()
 	if err != nil {

@@ -134,6 +134,7 @@ func (p *Plan) Replay(fault string, cycle int) (*Plan, error) {
 	c.ControlsLoss = false
 	c.Repeat = nil
 	c.Regressions = nil
+	c.OnlyRegressions = false
 	c.Sweep = nil
 	c.ID = fmt.Sprintf("%s-replay-c%d-%s", p.ID, cycle, time.Now().UTC().Format(folderTime))
 	c.Dir = filepath.Join(p.Dir, replaysFolder, c.ID)

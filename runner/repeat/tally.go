@@ -67,6 +67,9 @@ type Tally struct {
 	objection     string // against the last cycle that proved nothing for another reason
 	weakening     string // of any fault so far, also in a cycle that only prepares its cluster
 	cutOn         []string
+
+	hasLeftShared bool   // a cycle on a shared cluster did not pass
+	suspicion     *Tally // of the first such cycle that has failed
 }
 
 // Failure is a cycle with the failure of a task.
@@ -208,6 +211,10 @@ func (t *Tally) variantOf(r metrics.Record) *variant {
 
 // Add counts a cycle. A known failure of another kind neither fails the task nor proves anything.
 func (t *Tally) Add(r metrics.Record) {
+	if t.task.IsAtRequest && len(r.PrecededBy) > 0 {
+		t.addShared(r)
+		return
+	}
 	v := t.variantOf(r)
 	if len(r.PrecededBy) < len(t.task.Before) { // the cluster lacks its state
 		v = nil
@@ -314,8 +321,11 @@ func (t *Tally) awaitsSubstitutes() bool {
 }
 
 // OwesTry reports whether a regression test must go on beyond its share of the campaign, because it has tested nothing yet. Its request
-// may be gone, or one of its variations has not run.
+// may be gone, or one of its variations has not run. It also goes on to confirm a failure on a shared cluster.
 func (t *Tally) OwesTry() bool {
+	if t.isSuspected() && t.Tries() < requestPasses {
+		return true
+	}
 	return slices.ContainsFunc(t.open(), func(v *variant) bool {
 		tries := max(v.started, v.passed+v.ignored)
 		if v == t.variants[0] {
@@ -342,6 +352,8 @@ func (t *Tally) judge(r metrics.Repetition, hasEndedEarly bool) (metrics.Recurre
 		return metrics.SameFailure, fmt.Sprintf("the same failure happened again, in %d of %d cycles", t.same, cycles)
 	case t.others > 0:
 		return metrics.OtherFailure, "a different failure happened: " + t.otherTitle
+	case t.isSuspected():
+		return t.suspectedOutcome()
 	case cycles == 0:
 		return metrics.NotRun, "not run: no cycle of its schedule ended within the limits; allow more time or cycles"
 	case r.Passed == 0 && t.objection == "" && t.awaitsSubstitutes():

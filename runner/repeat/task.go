@@ -10,7 +10,7 @@ import (
 	"chaosctl/metrics/stats"
 )
 
-// Task is a failure to look for. Each try gets a new cluster. Schedules have all their parameters, as in records.
+// Task is a failure to look for. Each try gets a new cluster, unless IsAtRequest is set. Schedules have all their parameters, as in records.
 type Task struct {
 	Name      string            `json:"name,omitempty"` // of the reproducer
 	Signature metrics.Signature `json:"signature"`
@@ -32,6 +32,8 @@ type Task struct {
 	MinPasses int  `json:"min_passes,omitempty"` // even if the rate needs fewer
 	MaxTries  int  `json:"max_tries,omitempty"`  // without those of variations; 0 for no limit
 
+	// IsAtRequest marks a regression test whose faults each hit a request of one operation that runs alone. Such tests share a cluster.
+	IsAtRequest bool `json:"at_request,omitempty"`
 	// AcceptsWeakened means that the failure needs no more than the faults of a host without privileges.
 	AcceptsWeakened bool `json:"accepts_weakened,omitempty"`
 	// CutOn lists the disks on which the failure has happened. If it is not empty, a power cut on another one proves nothing.
@@ -78,6 +80,9 @@ const (
 
 	// MinReplayPasses guards a replay against a rate that is lower on this host than where it was measured.
 	MinReplayPasses = 10
+	// requestPasses suffice if a fault at a request has failed every time. No timing decides such a cycle, so luck needs no statistics.
+	// The repetitions only vary the values of the operation.
+	requestPasses = 3
 )
 
 // passesForFix returns the number of passes in a row that makes luck unlikely. The rate must have a failure.
@@ -97,6 +102,9 @@ func excludedRate(passes int) float64 { return 1 - math.Pow(1-confidence, 1/floa
 func (t Task) Needed() int {
 	if t.Rate.Failed == 0 {
 		return math.MaxInt32
+	}
+	if t.IsAtRequest && t.Rate.Failed == t.Rate.Cycles {
+		return requestPasses
 	}
 	return max(t.MinPasses, t.Rate.passesForFix())
 }
