@@ -15,6 +15,7 @@ import (
 	"chaosctl/reports"
 	"chaosctl/reports/evaluation"
 	"chaosctl/runner/tools/crashcommand"
+	"chaosctl/runner/tools/crashpoints"
 )
 
 // checkMemory is the soft memory limit in bytes for evaluating one history.
@@ -112,6 +113,9 @@ func (env Env) printRun(out io.Writer, run evaluatedRun, verbose bool) error {
 		text.result()
 		_, err := io.WriteString(out, text.String())
 		return err
+	}
+	if stored, isUnfinished := crashpoints.OpenUnfinished(run.Run); isUnfinished && !verbose {
+		return env.printCrashPoints(out, stored.Report, stored.Task)
 	}
 	cycles := 0
 	for _, f := range run.Summary.Faults {

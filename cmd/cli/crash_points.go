@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -161,36 +162,43 @@ func (env Env) crashPoints(c *cli.Context) error {
 		return err
 	case task.Point > report.Total+report.LiveTotal:
 		return usageError("--%s: %d must be from 1 to %d, the number of crash points", flagPoint, task.Point, report.Total+report.LiveTotal)
-	case !task.IsRepeat:
-		err = errors.Join(err, outputError(report.Store()))
 	}
-	if c.String(flagOutput) == formatJSON {
-		return errors.Join(err, outputError(printJSON(env.Stdout, report)), verdictFailure(report.Verdict))
-	}
-	return errors.Join(err, outputError(env.printCrashPoints(report, task)), verdictFailure(report.Verdict))
+	return errors.Join(err, outputError(env.showCrashPoints(c, report, task)), verdictFailure(report.Verdict))
 }
 
-// runCrashPoints runs the campaign of a task, and derives the report from its events.
+func (env Env) showCrashPoints(c *cli.Context, report crashpoints.Report, task crashpoints.Task) error {
+	if c.String(flagOutput) == formatJSON {
+		return printJSON(env.Stdout, report)
+	}
+	return env.printCrashPoints(env.Stdout, report, task)
+}
+
+// runCrashPoints runs the campaign of a task, derives the report from its events, and stores that. Until then, a journal has the events.
 func runCrashPoints(c *cli.Context, env Env, plan *campaign.Plan, task crashpoints.Task) (crashpoints.Report, error) {
 	report := crashpoints.NewReport(task, plan.Service.Name)
 	var progress func(crashpoints.Point, int)
-	var storeErr error
+	var taskErr error
+	journal := crashplan.NewJournal(plan.Dir)
 	options := campaign.Options{
 		Begin: func() {
+			journal.Append(event.Event{}) // the run may be killed while it records
 			progress = env.crashPointsProgress(task, c.Bool(flagQuiet))
 			if !task.IsRepeat {
-				storeErr = outputError(task.Store(plan.Plan))
+				taskErr = outputError(task.Store(plan.Plan))
 			}
 		},
 		Handle: func(e event.Event) error {
 			if e.Type == event.ShardDied {
 				return errors.New(e.Error)
 			}
+			if e.Step != nil {
+				journal.Append(e)
+			}
 			point, err := report.Add(e)
 			if point != nil && point.Skipped == "" {
 				progress(*point, report.Total+report.LiveTotal)
 			}
-			return cmp.Or(storeErr, err)
+			return cmp.Or(taskErr, err)
 		},
 	}
 	var result runner.Result
@@ -203,10 +211,17 @@ func runCrashPoints(c *cli.Context, env Env, plan *campaign.Plan, task crashpoin
 	if failures := result.Summary.Failures; len(failures) > 0 {
 		report.Reproducer = failures[0].Reproducer
 	}
-	if signal != nil {
-		return report, interrupted(signal)
+	var storeErr error
+	if !task.IsRepeat && report.Total > 0 && task.Point <= report.Total+report.LiveTotal {
+		storeErr = outputError(report.Store())
 	}
-	return report, cmp.Or(err, stopFailure(result.StopReason, nil))
+	if err == nil && storeErr == nil {
+		storeErr = outputError(crashplan.RemoveJournal(plan.Dir))
+	}
+	if signal != nil {
+		return report, errors.Join(interrupted(signal), storeErr)
+	}
+	return report, errors.Join(cmp.Or(err, stopFailure(result.StopReason, nil)), storeErr)
 }
 
 // checkCrashPoints returns why the plan or the host does not suit.
@@ -248,7 +263,7 @@ func (env Env) crashPointsProgress(task crashpoints.Task, isQuiet bool) func(cra
 // shownFiles is the number of unsynced files that the result names for a point.
 const shownFiles = 4
 
-func (env Env) printCrashPoints(r crashpoints.Report, task crashpoints.Task) error {
+func (env Env) printCrashPoints(out io.Writer, r crashpoints.Report, task crashpoints.Task) error {
 	var text strings.Builder
 	style := env.terminalStyle()
 	fmt.Fprintf(&text, "%s  %s\n  %s: %d acknowledged writes, %d flushes; %.1f points per second\n",
@@ -266,7 +281,7 @@ func (env Env) printCrashPoints(r crashpoints.Report, task crashpoints.Task) err
 	if r.Note != "" {
 		fmt.Fprintf(&text, "  %s\n", oneLine(r.Note))
 	}
-	next := fmt.Sprintf("Result     %s\n", filepath.Join(r.Dir, crashplan.ReportFile))
+	next := fmt.Sprintf("Result     %s\n", r.File())
 	var shown []string // the first point of each checker and fault, with and without a torn append
 	for _, p := range slices.Concat(r.Points, r.LivePoints) {
 		if len(p.Findings) == 0 {
@@ -298,6 +313,6 @@ func (env Env) printCrashPoints(r crashpoints.Report, task crashpoints.Task) err
 		next += fmt.Sprintf("Explain    %s\n", env.showRunCommand(filepath.Dir(filepath.Dir(r.Reproducer))))
 		next += fmt.Sprintf("Test a fix %s\n", replayCommandLine(env, r.Reproducer))
 	}
-	_, err := fmt.Fprintf(env.Stdout, "%s\n%s", text.String(), next)
+	_, err := fmt.Fprintf(out, "%s\n%s", text.String(), next)
 	return err
 }

@@ -251,7 +251,7 @@ func (env commandSweeper) sweepCommand(c *cli.Context, task crashcommand.Task, e
 	if earlier != nil && task.Point == 0 {
 		report.CompareWith(earlier)
 	}
-	return errors.Join(err, outputError(report.Store(task.Input)), outputError(env.printCommandSweep(c, report)), verdictFailure(report.Verdict))
+	return errors.Join(err, outputError(report.Store()), outputError(env.printCommandSweep(c, report)), verdictFailure(report.Verdict))
 }
 
 func (env commandSweeper) announceSweep(task crashcommand.Task) {

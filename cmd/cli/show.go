@@ -19,6 +19,7 @@ import (
 	"chaosctl/runner/catalog"
 	"chaosctl/runner/schedule"
 	"chaosctl/runner/tools/crashcommand"
+	"chaosctl/runner/tools/crashpoints"
 )
 
 const (
@@ -66,6 +67,9 @@ func (env Env) show(c *cli.Context) error {
 	run := c.Args().First()
 	if stored, isCommand := crashcommand.Open(run); isCommand {
 		return commandSweeper{env}.showCommandSweep(c, stored)
+	}
+	if stored, isUnfinished := crashpoints.OpenUnfinished(run); isUnfinished { // it has no history yet
+		return outputError(env.showCrashPoints(c, stored.Report, stored.Task))
 	}
 	if c.IsSet(flagCycle) && c.Int(flagCycle) < 1 {
 		return usageError("--%s: %d must be at least 1", flagCycle, c.Int(flagCycle))

@@ -80,26 +80,30 @@ func (t *Task) defaultOut() (string, error) {
 	return os.MkdirTemp(t.TempDir, "chaosctl-results-")
 }
 
-// Store writes the report, its records and the command's input into its folder.
-func (r *Report) Store(input []byte) error {
+// Store writes the report and its records into its folder. If that fails, the journal stays.
+func (r *Report) Store() error {
 	text, err := json.MarshalIndent(r, "", "  ")
 	var records bytes.Buffer
 	for _, record := range r.Records() {
 		err = errors.Join(err, json.NewEncoder(&records).Encode(record))
 	}
-	if len(input) > 0 {
-		err = errors.Join(err, os.WriteFile(filepath.Join(r.Dir, inputFile), input, 0o600))
-	}
-	return errors.Join(err,
+	err = errors.Join(err,
 		os.WriteFile(filepath.Join(r.Dir, crashplan.ReportFile), append(text, '\n'), 0o644),
 		os.WriteFile(filepath.Join(r.Dir, reports.RecordsFile), records.Bytes(), 0o644),
 		reports.WriteSummary(r.Dir, r.Summarize()))
+	if err != nil {
+		return err
+	}
+	return crashplan.RemoveJournal(r.Dir)
 }
 
 // Open returns false unless a path is the folder or the report of a command's sweep.
 func Open(path string) (*Report, bool) {
 	if filepath.Base(path) == crashplan.ReportFile {
 		path = filepath.Dir(path)
+	}
+	if r, isUnfinished := OpenUnfinished(path); isUnfinished {
+		return r, true
 	}
 	var r Report
 	text, err := readFile(path, crashplan.ReportFile, maxReport)

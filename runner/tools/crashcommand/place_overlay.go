@@ -16,6 +16,7 @@ import (
 	"chaosctl/internal/files/workcopy"
 	"chaosctl/internal/linux/overlay"
 	"chaosctl/internal/stdlib/each"
+	"chaosctl/runner/crashplan"
 )
 
 var errNoOverlay = errors.New("no overlay")
@@ -25,6 +26,7 @@ type overlayPlace struct {
 	view    *overlay.View
 	scope   *scope
 	folders []string // that each run finds, although the user may lack them
+	journal string   // of the sweep, if it lies in the project
 	olds    changes
 }
 
@@ -42,6 +44,10 @@ func (w *workspace) useOverlay(t Task, root string) (_ confine.Border, env []str
 		return confine.Border{}, nil, fmt.Errorf("%w: %w", errNoOverlay, err)
 	}
 	w.place = p
+	if confine.Contains(t.Source, t.Dir) {
+		p.journal = filepath.Join(t.Dir, crashplan.JournalFile)
+		p.olds[p.journal] = workcopy.Content{}
+	}
 	w.temp = t.usersTemp()
 	w.otherTemps = each.Map([]string{w.temp, "/tmp", "/var/tmp", "/dev/shm", "/run/lock", "/run/user"}, Resolve)
 	for _, path := range append([]string{cmp.Or(w.home, t.Source), w.temp}, t.Allowed...) {
@@ -88,6 +94,9 @@ func (p *overlayPlace) chooseCache() string {
 func (p *overlayPlace) reset() error {
 	if err := p.view.Reset(); err != nil {
 		return err
+	}
+	if p.journal != "" { // it grows, so a command that reads the whole project would differ in each run
+		_ = os.Remove(p.journal) // a full disk may have kept it from being created
 	}
 	for _, dir := range p.folders {
 		if p.view.Discards(Resolve(dir)) {

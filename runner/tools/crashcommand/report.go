@@ -92,7 +92,6 @@ func (r *Report) conclude() {
 	slices.SortFunc(r.Points, func(a, b Point) int {
 		return slices.Compare([]int{slices.Index(faults, a.Fault), a.Number}, []int{slices.Index(faults, b.Fault), b.Number})
 	})
-	r.DurationMS = metrics.Milliseconds(time.Since(r.StartedAt))
 	r.Checked = len(r.Points)
 	r.Reruns = r.Reruns || r.System != ""
 	r.Rule = r.rule()

@@ -86,19 +86,19 @@ func (s *sweep) checkPoints(ctx context.Context, sub subject, queue []candidate)
 	began := time.Now()
 	for len(queue) > 0 && s.mayGoOn(began, queue) {
 		p, err := s.checkPoint(ctx, sub, queue[0])
-		queue = queue[1:]
-		if err := cmp.Or(err, s.progress(Progress{Checked: r.Total - len(queue), Total: r.Total})); err != nil {
-			return err
-		}
-		if p == nil {
-			r.Unreached++
-			continue
-		}
-		again, err := sub.record(ctx, p)
 		if err != nil {
 			return err
 		}
-		queue = slices.Insert(queue, 0, again...)
+		var again []candidate
+		if p == nil {
+			r.Unreached++
+		} else if again, err = sub.record(ctx, p); err != nil {
+			return err
+		}
+		queue = slices.Replace(queue, 0, 1, again...)
+		if err := s.progress(Progress{Checked: r.Total - len(queue), Total: r.Total}); err != nil {
+			return err
+		}
 	}
 	return nil
 }

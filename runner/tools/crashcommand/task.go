@@ -13,6 +13,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -151,17 +152,23 @@ const (
 // update is a message of the child. The last one has the report, or says why there is no overlay.
 type update struct {
 	Progress
-	Report    *Report
-	NoOverlay string
+	Checkpoint *checkpoint
+	Report     *Report
+	NoOverlay  string
 }
 
 // ErrCannotCopy means that a sweep needs a copy, and the user's folder is too large or unreadable.
 var ErrCannotCopy = errors.New("cannot copy")
 
 // Run sweeps in a child process, whose janitor removes the command's processes and files even after SIGKILL. After the end of ctx, it
-// returns the result so far.
+// returns the result so far. So it does with an error, if the child has died.
 func Run(ctx context.Context, executable string, t Task, progress func(Progress)) (*Report, error) {
 	advice := "run the command in a folder with only the files that it needs"
+	if len(t.Input) > 0 { // for a replay
+		if err := os.WriteFile(filepath.Join(t.Dir, inputFile), t.Input, 0o600); err != nil {
+			return nil, err
+		}
+	}
 	if !t.NoOverlay {
 		last, err := runChild(ctx, executable, t, overlay.Isolate, progress)
 		if last.NoOverlay == "" {
@@ -182,6 +189,8 @@ func runChild(ctx context.Context, executable string, t Task, isolate func(*sysc
 	if err := gob.NewEncoder(&encoded).Encode(t); err != nil {
 		return last, err
 	}
+	journal := crashplan.NewJournal(t.Dir) // the child cannot write it, because its overlay discards all changes
+	journal.Append(checkpoint{Report: *t.newReport()})
 	options := child.Options{Executable: executable, Program: programName, Marked: true, Stop: ctx.Done(), TempDir: t.TempDir, Isolate: isolate}
 	process, err := child.Start(context.WithoutCancel(ctx), options, encoded.Bytes())
 	if err != nil {
@@ -191,14 +200,22 @@ func runChild(ctx context.Context, executable string, t Task, isolate func(*sysc
 	err = process.Events(func(e event.Event) {
 		last = update{}
 		decodeErr = errors.Join(decodeErr, json.Unmarshal(e.Step, &last))
-		if last.Report == nil && last.NoOverlay == "" {
+		if last.Checkpoint != nil {
+			journal.Append(last.Checkpoint)
 			progress(last.Progress)
 		}
 	})
-	if err == nil && last.Report == nil {
-		err = errors.New("the sweep has ended without a result")
+	if last.Report == nil {
+		err = cmp.Or(err, errors.New("the sweep has ended without a result"))
+		if stored, isStored := OpenUnfinished(t.Dir); isStored && stored.Checked > 0 {
+			last.Report = stored
+		}
 	}
 	return last, errors.Join(err, decodeErr)
+}
+
+func (t Task) newReport() *Report {
+	return &Report{Report: crashplan.NewReport[Point](t.Dir), Settings: t.Public, StartedAt: time.Now().UTC(), Place: InOverlay}
 }
 
 func serve(ctx context.Context, encoded []byte, parent *child.Parent) error {
@@ -206,7 +223,7 @@ func serve(ctx context.Context, encoded []byte, parent *child.Parent) error {
 	if err := gob.NewDecoder(bytes.NewReader(encoded)).Decode(&t); err != nil {
 		return err
 	}
-	report := &Report{Report: crashplan.NewReport[Point](t.Dir), Settings: t.Public, StartedAt: time.Now().UTC(), Place: InOverlay}
+	report := t.newReport()
 	space, err := newWorkspace(t)
 	if errors.Is(err, errNoOverlay) {
 		return parent.EmitStep(event.StepFinished, update{NoOverlay: err.Error()})
@@ -214,8 +231,10 @@ func serve(ctx context.Context, encoded []byte, parent *child.Parent) error {
 		return err
 	}
 	defer space.supervisor.Close()
+	var steps checkpoints
 	s := sweep{task: t, space: space, report: report, progress: func(p Progress) error {
-		return parent.EmitStep(event.StepFinished, update{Progress: p})
+		report.DurationMS = metrics.Milliseconds(time.Since(report.StartedAt))
+		return parent.EmitStep(event.StepFinished, update{Progress: p, Checkpoint: steps.next(report)})
 	}}
 	if t.needsCopy() {
 		report.Place = InCopy
@@ -236,6 +255,7 @@ func serve(ctx context.Context, encoded []byte, parent *child.Parent) error {
 		report.note("the command ran in a copy (%s): %s", cmp.Or(t.WhyNoOverlay, "--no-overlay"), copyLimits)
 	}
 	report.noteConnections(t.Env)
+	report.DurationMS = metrics.Milliseconds(time.Since(report.StartedAt))
 	report.conclude()
 	return parent.EmitStep(event.StepFinished, update{Report: report})
 }

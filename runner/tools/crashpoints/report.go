@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -55,6 +56,16 @@ type Report struct {
 	PointsPerSecond float64 `json:"points_per_second"`
 	// LivePoints count for Failed and the first failures, but not for Checked. See also MarshalJSON.
 	LivePoints []Point `json:"live_points,omitempty"`
+
+	isKilled bool // the points come from a journal
+}
+
+// File returns the path of the file that has the points.
+func (r Report) File() string {
+	if r.isKilled {
+		return filepath.Join(r.Dir, crashplan.JournalFile)
+	}
+	return filepath.Join(r.Dir, crashplan.ReportFile)
 }
 
 // NewReport returns the report of a task without points.
@@ -115,8 +126,10 @@ func (r *Report) Conclude(t Task) {
 	promisesSync := promised.Durable && !promised.Unsynced
 	isUnfinished := r.Checked+len(r.LivePoints) == 0 || t.Point == 0 && (r.Checked < r.Total || len(r.LivePoints) < r.LivePlanned)
 	lacksWrites := promisesSync && t.Point == 0 && acknowledged == 0
-	r.Decide(isUnfinished || lacksWrites)
+	r.Decide(r.isKilled || isUnfinished || lacksWrites)
 	switch {
+	case r.isKilled:
+		r.Note = crashplan.Unfinished(r.Checked+len(r.LivePoints), r.Total+r.LivePlanned)
 	case r.Failed > 0:
 		if r.NeedTornAppend > 0 {
 			r.Note = fmt.Sprintf("%d of %d failures need a torn append, which ext4 with its default options prevents; --whole-appends leaves them out",

@@ -6,6 +6,10 @@ import (
 	"testing"
 
 	"chaosctl/metrics"
+	"chaosctl/reports"
+	"chaosctl/runner"
+	"chaosctl/runner/crashplan"
+	"chaosctl/runner/event"
 )
 
 func TestFailedSweepSaysWhatItHasChecked(t *testing.T) {
@@ -45,5 +49,27 @@ func TestJSONListsEachFailedPoint(t *testing.T) {
 	}
 	if got.Checked != 2 || got.Total != 2 || !strings.Contains(string(text), `"recorded_points":1`) {
 		t.Errorf("want 2 of 2 points, of which one is recorded: %s", text)
+	}
+}
+
+func TestJournalHasTheResultSoFar(t *testing.T) {
+	loss := []metrics.Finding{{Checker: metrics.AckedLostCheck, Verdict: metrics.Fail, Gating: true}}
+	for want, point := range map[metrics.Verdict]Point{
+		metrics.Inconclusive: {Number: 1, Verdict: metrics.Pass, Acknowledged: 1},
+		metrics.Fail:         {Number: 1, Verdict: metrics.Fail, Findings: loss},
+	} {
+		dir := t.TempDir()
+		if err := reports.WriteCampaign(dir, runner.Campaign{Course: Task{Dir: dir}.Course()}); err != nil {
+			t.Fatal(err)
+		}
+		journal := crashplan.NewJournal(dir)
+		for kind, value := range map[event.Type]any{event.StepStarted: Coverage{Total: 1}, event.StepFinished: point} {
+			step, _ := json.Marshal(value)
+			journal.Append(event.Event{Type: kind, Step: step})
+		}
+		got, isOpen := OpenUnfinished(dir)
+		if !isOpen || got.Report.Verdict != want || got.Summarize().Verdict != want || !strings.Contains(got.Report.Note, "did not finish: 1 of 1") {
+			t.Errorf("got %+v, want %v", got, want)
+		}
 	}
 }
