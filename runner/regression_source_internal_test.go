@@ -18,7 +18,7 @@ func requestTests(t *testing.T, c Course) *Plan {
 	t.Helper()
 	p, task := planOf(t, c)
 	task.IsAtRequest = true
-	task.Rate = repeat.Rate{Failed: 1, Cycles: 1}
+	task.Rate = repeat.Rate{Failed: 29, Cycles: 30} // it needs three passes
 	for _, name := range []string{"a", "b", "c"} {
 		s, err := schedule.Parse(p.Registry.Faults, fmt.Sprintf(`on operation "%s" drop_acks(request="COMMIT",count=1) with(burst=1)`, name))
 		if err != nil {
@@ -81,6 +81,16 @@ func TestRegressionsAtRequestsShareACluster(t *testing.T) {
 		if clusters != test.clusters || !slices.Equal(outcomes, test.outcomes) || s.Verdict != test.verdict {
 			t.Errorf("%s: got %v with %v on the clusters %q", name, s.Verdict, outcomes, clusters)
 		}
+	}
+}
+
+func TestOnePassProvesAFaultAtARequestThatHasAlwaysFailed(t *testing.T) {
+	t.Parallel()
+	p := requestTests(t, Course{Cycles: MaxCycles, For: time.Hour, OnlyRegressions: true})
+	p.Regressions[0].Rate = repeat.Rate{Failed: 1, Cycles: 1}
+	p.Regressions[2].Rate = repeat.Rate{Failed: 10, Cycles: 10}
+	if s, clusters := runRequestTests(t, p, func(*metrics.Record, string) {}); clusters != "abcbb" || s.Verdict != metrics.Pass {
+		t.Errorf("got %v on the clusters %q", s.Verdict, clusters)
 	}
 }
 

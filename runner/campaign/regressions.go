@@ -85,6 +85,10 @@ func regressionTask(ctx context.Context, file reproducer.File, p *Plan) (repeat.
 	if c.Nodes == p.Nodes && file.Settings.Quorum == 0 {
 		c.Quorum = p.Quorum
 	}
+	isShared := isAtRequest(c, p.Plan)
+	if isShared {
+		c = c.Twice()
+	}
 	task, err := taskOf(file, c, p.Plan)
 	for _, one := range cluster {
 		if err == nil {
@@ -94,7 +98,7 @@ func regressionTask(ctx context.Context, file reproducer.File, p *Plan) (repeat.
 	if err != nil {
 		return cannotRun(file, err), nil
 	}
-	task.IsAtRequest = isAtRequest(c, p.Plan)
+	task.IsAtRequest = isShared
 	addReadings(&task, file, c, p, 1)
 	return task, nil
 }
@@ -105,7 +109,7 @@ func isAtRequest(c reproducer.Case, p *runner.Plan) bool {
 	hasLoad := func(r schedule.Round) bool { return r.Operation() == "" }
 	lacksAim := func(f fault.Fault) bool { return f.Param("request") == "" }
 	suitsCluster := len(c.Before) == 0 && c.Nodes == p.Nodes && c.Quorum == p.Quorum && p.Place.IsDisposable()
-	return suitsCluster && !slices.ContainsFunc(c.Schedule().Rounds, hasLoad) && !slices.ContainsFunc(c.Faults(), lacksAim)
+	return suitsCluster && c.Burst > 0 && !slices.ContainsFunc(c.Schedule().Rounds, hasLoad) && !slices.ContainsFunc(c.Faults(), lacksAim)
 }
 
 // leftOut returns the task of a regression test that the user does not want.

@@ -75,7 +75,9 @@ func (g *ReplayGroup) Plan(user Request) (*Plan, error) {
 	p.Regressions = make([]repeat.Task, len(g.failures))
 	p.replayed.failed = map[*repeat.Task]reproducer.System{}
 	controlsLoss := false
-	for i, f := range g.failures {
+	for i, failure := range g.failures {
+		f := *failure
+		f.Best.Case = f.Best.Twice()
 		if err := f.repeatIn(p, user); err != nil {
 			return nil, err
 		}
@@ -85,6 +87,8 @@ func (g *ReplayGroup) Plan(user Request) (*Plan, error) {
 		task.Name = g.Names[i]
 		task.IsAtRequest = true
 		task.MinPasses = 0
+		task.Variations = nil // they would take many times as long as the test
+		addReadings(task, f.File, f.Best.Case, p, 1)
 		p.replayed.failed[task] = f.File.System
 	}
 	p.ControlsLoss = controlsLoss

@@ -323,7 +323,7 @@ func (t *Tally) awaitsSubstitutes() bool {
 // OwesTry reports whether a regression test must go on beyond its share of the campaign, because it has tested nothing yet. Its request
 // may be gone, or one of its variations has not run. It also goes on to confirm a failure on a shared cluster.
 func (t *Tally) OwesTry() bool {
-	if t.isSuspected() && t.Tries() < requestPasses {
+	if t.isSuspected() && t.Tries() < minPatience {
 		return true
 	}
 	return slices.ContainsFunc(t.open(), func(v *variant) bool {
@@ -373,6 +373,8 @@ func (t *Tally) judge(r metrics.Repetition, hasEndedEarly bool) (metrics.Recurre
 	case t.variants[0].isGivenUp():
 		return metrics.Fixed, fmt.Sprintf("fixed: the step that was hit is gone, and %d cycles passed at the other steps that replace it; %s; %s",
 			r.Passed, earlier, excluded)
+	case t.task.isCertain():
+		return metrics.Fixed, "fixed: its fault hit the request, and did no harm; " + earlier
 	}
 	varied := ""
 	if r.Varied > 0 {

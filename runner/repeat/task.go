@@ -80,9 +80,6 @@ const (
 
 	// MinReplayPasses guards a replay against a rate that is lower on this host than where it was measured.
 	MinReplayPasses = 10
-	// requestPasses suffice if a fault at a request has failed every time. No timing decides such a cycle, so luck needs no statistics.
-	// The repetitions only vary the values of the operation.
-	requestPasses = 3
 )
 
 // passesForFix returns the number of passes in a row that makes luck unlikely. The rate must have a failure.
@@ -103,8 +100,11 @@ func (t Task) Needed() int {
 	if t.Rate.Failed == 0 {
 		return math.MaxInt32
 	}
-	if t.IsAtRequest && t.Rate.Failed == t.Rate.Cycles {
-		return requestPasses
+	if t.isCertain() {
+		return 1
 	}
 	return max(t.MinPasses, t.Rate.passesForFix())
 }
+
+// isCertain reports whether a pass cannot be luck: the fault waits for its request, no other client runs, and no cycle has ever passed.
+func (t Task) isCertain() bool { return t.IsAtRequest && t.Rate.Failed == t.Rate.Cycles }

@@ -58,6 +58,16 @@ func (c Case) Variations(kinds []fault.Kind, request string) []Variation {
 	return all
 }
 
+// Twice returns a case that repeats its rounds at once. The second hit meets other values, and a service that has already recovered once.
+// It costs far less than another cycle. A long chain stays as it is.
+func (c Case) Twice() Case {
+	if rounds := len(c.Rounds); rounds <= maxRepeatedRounds {
+		c.Rounds = slices.Concat(c.Rounds, c.Rounds)
+		c.Rounds[rounds].AtOnce = true
+	}
+	return c
+}
+
 // quiet delays the last round. A fault that waits for an event keeps its start, or else it would miss that event.
 func (c Case) quiet() Case {
 	c = c.Clone()

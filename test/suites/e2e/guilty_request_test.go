@@ -5,6 +5,7 @@ package e2e_test
 import (
 	"encoding/json"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -114,6 +115,24 @@ func TestRegressionTestFollowsARenamedRequest(t *testing.T) {
 	p.edit("bank.yaml", "name: bank\n", "name: bank\nregressions: old\ndefaults: {faults: [\"pause(node=api,for=50ms)\"]}\n")
 	if s := p.runBank(1, "credit+renamed", "--cycles", "1"); s.Regressions[0].Outcome != metrics.SameFailure {
 		t.Errorf("the regression test says %+v", s.Regressions[0])
+	}
+}
+
+func TestRegressionTestsShareAClusterAndNameTheBugThatIsBack(t *testing.T) {
+	t.Parallel()
+	p := bankProject(t)
+	p.reliableReproducer("old/credit.yaml")
+	credit := string(fileContent(t, filepath.Join(p.dir, "old/credit.yaml")))
+	p.save("old/debit.yaml", strings.ReplaceAll(credit, "credit", "debit"))
+	if s := p.ask(0, "replay", "old", "--set", "bugs=none"); len(s.Regressions) != 2 || s.Regressions[1].Outcome != metrics.Fixed {
+		t.Errorf("the fixed tests say %+v", s.Regressions)
+	}
+	s := p.ask(1, "replay", "old", "--set", "bugs=debit")
+	if s.Regressions[0].Outcome != metrics.Fixed || s.Regressions[1].Outcome != metrics.SameFailure {
+		t.Errorf("the tests say %+v", s.Regressions)
+	}
+	if f := s.Failures; len(f) != 1 || filepath.Base(f[0].Reproducer) != "debit.yaml" {
+		t.Errorf("the failures are %+v", f)
 	}
 }
 

@@ -4,10 +4,12 @@ package e2e_test
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
+	"chaosctl/runner/crashplan"
 	"chaosctl/runner/reproducer"
 	"chaosctl/runner/tools/crashpoints"
 	"chaosctl/test/support/freeport"
@@ -154,4 +156,18 @@ func TestCrashPointsOfAnUnsyncedStoreAreConclusive(t *testing.T) {
 	w := newLifeStore(t, "none", lifeRows+"guarantees: {synced: false}")
 	const schedule = "power_cut with(crash_points=all,writes=2,clients=1)"
 	w.runCommand(t, w.confined(t, "run", "--system", "store.yaml", "--fault", schedule, "--cycles", "1")).wantStatus(t, 0)
+}
+
+// The node puts a folder in the place of the report, which then cannot be stored, as on a full disk.
+func TestSweepWithoutItsResultKeepsItsPoints(t *testing.T) {
+	t.Parallel()
+	w := newLifeStore(t, "unsynced-recovery", lifeRows)
+	run := filepath.Join(w.dir, "runs", "crash-points", "a")
+	obstacle := fmt.Sprintf("import os\nos.makedirs(%q, exist_ok=True)\n", filepath.Join(run, crashplan.ReportFile))
+	w.writeText(t, "phases.py", obstacle+string(fileContent(t, "testdata/phases.py")))
+	w.runConfined(t, sweepLife+" --id a").wantStatus(t, 1)
+	checked := w.runCommand(t, w.confined(t, "check", run))
+	checked.wantStatus(t, 1)
+	wantPhrases(t, "check", checked.stdout, "the sweep did not finish", "1 lost a write")
+	wantPhrases(t, "show", w.runCommand(t, w.confined(t, "show", run)).stdout, "the sweep did not finish", "during the recovery")
 }
