@@ -80,8 +80,8 @@ func (l *scriptedLauncher) begin(s Shard, number int) metrics.Record {
 		Cycle: number, Fault: planned.Name, FaultSpec: planned.String(), Generated: s.Generated != nil, Purpose: s.Purpose, Verdict: metrics.Pass,
 		Acked: 1, DurationMS: 1000, FaultWindows: []history.FaultWindow{{Fault: planned.Name, Effective: true}},
 	}
-	if s.IsShared && number > s.First {
-		r.PrecededBy = []history.Attempt{{Cycle: number - 1}}
+	if s.Purpose == metrics.ForRegression {
+		r.PrecededBy = make([]history.Attempt, number-s.First)
 	}
 	if l.change != nil {
 		l.change(&r)

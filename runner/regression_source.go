@@ -2,6 +2,7 @@ package runner
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"chaosctl/metrics"
@@ -99,15 +100,17 @@ func (s *regressionSource) nextShared() *try {
 	for round, hasMore := 0, true; hasMore; round++ {
 		hasMore = false
 		for _, test := range s.tests {
-			text := test.tally.SharedTry(round)
+			cycles := slices.DeleteFunc(test.tally.SharedTry(round), func(text string) bool {
+				return slices.Contains(texts, text) && len(test.plan.parseGenerated(text).Faults()) == 0 // its data is there
+			})
 			isOwed := round == 0 && test.tally.Tries() == 0
-			hasRoom := len(texts) < MaxReuse && s.numbers.hasRoom(len(texts)+1)
-			if text == "" || !hasRoom || !isOwed && !test.isWithinShare(len(texts)) {
+			hasRoom := len(texts)+len(cycles) <= MaxReuse && s.numbers.hasRoom(len(texts)+len(cycles))
+			if len(cycles) == 0 || !hasRoom || !isOwed && !test.isWithinShare(len(texts)) {
 				continue
 			}
 			hasMore = true
 			first = cmp.Or(first, test)
-			texts = append(texts, text)
+			texts = append(texts, cycles...)
 			if isOwed {
 				owed = len(texts)
 			}

@@ -43,7 +43,8 @@ func runRequestTests(t *testing.T, p *Plan, change func(r *metrics.Record, clust
 			clusters = append(clusters, "")
 		}
 		last := &clusters[len(clusters)-1]
-		*last += strings.Split(r.FaultSpec, `"`)[1]
+		_, operation, _ := strings.Cut(r.FaultSpec, `"`)
+		*last += (operation + "-")[:1] // a cycle without faults has none
 		change(r, *last)
 	}}})
 	return s, strings.Join(clusters, " ")
@@ -91,6 +92,23 @@ func TestOnePassProvesAFaultAtARequestThatHasAlwaysFailed(t *testing.T) {
 	p.Regressions[2].Rate = repeat.Rate{Failed: 10, Cycles: 10}
 	if s, clusters := runRequestTests(t, p, func(*metrics.Record, string) {}); clusters != "abcbb" || s.Verdict != metrics.Pass {
 		t.Errorf("got %v on the clusters %q", s.Verdict, clusters)
+	}
+}
+
+func TestSharedClusterRunsACycleWithoutFaultsOnce(t *testing.T) {
+	t.Parallel()
+	p := requestTests(t, Course{Cycles: MaxCycles, For: time.Hour, OnlyRegressions: true})
+	for i := range p.Regressions {
+		p.Regressions[i].Rate = repeat.Rate{Failed: 1, Cycles: 1}
+		p.Regressions[i].Before = []string{p.parseGenerated("none").String()}
+	}
+	s, clusters := runRequestTests(t, p, func(r *metrics.Record, cluster string) {
+		if strings.HasSuffix(cluster, "b") {
+			loseData(r)
+		}
+	})
+	if r := s.Regressions; clusters != "-ab -c -b" || r[0].Outcome != metrics.Fixed || r[1].Failed != 1 || r[2].Outcome != metrics.Fixed {
+		t.Errorf("got %+v on the clusters %q", r, clusters)
 	}
 }
 

@@ -103,13 +103,17 @@ func regressionTask(ctx context.Context, file reproducer.File, p *Plan) (repeat.
 	return task, nil
 }
 
-// isAtRequest reports whether a case needs no more than any cluster of a plan, and each of its faults hits a request of an operation
-// that runs alone.
+// isAtRequest reports whether a case suits any cluster of a plan, and each of its faults hits a request of an operation that runs alone.
+// That includes the cycles before it, apart from those without a fault, such as the survey.
 func isAtRequest(c reproducer.Case, p *runner.Plan) bool {
 	hasLoad := func(r schedule.Round) bool { return r.Operation() == "" }
 	lacksAim := func(f fault.Fault) bool { return f.Param("request") == "" }
-	suitsCluster := len(c.Before) == 0 && c.Nodes == p.Nodes && c.Quorum == p.Quorum && p.Place.IsDisposable()
-	return suitsCluster && c.Burst > 0 && !slices.ContainsFunc(c.Schedule().Rounds, hasLoad) && !slices.ContainsFunc(c.Faults(), lacksAim)
+	hasOtherFault := func(one reproducer.Case) bool {
+		hasFaults := len(one.Faults()) > 0
+		return hasFaults && (one.Burst == 0 || slices.ContainsFunc(one.Rounds, hasLoad) || slices.ContainsFunc(one.Faults(), lacksAim))
+	}
+	suitsCluster := c.Nodes == p.Nodes && c.Quorum == p.Quorum && p.Place.IsDisposable()
+	return suitsCluster && len(c.Faults()) > 0 && !hasOtherFault(c) && !slices.ContainsFunc(c.Before, hasOtherFault)
 }
 
 // leftOut returns the task of a regression test that the user does not want.

@@ -1,13 +1,17 @@
 package repeat
 
-import "chaosctl/metrics"
+import (
+	"slices"
 
-// SharedTry returns the schedule of one of the tries that complete the proof if they all pass, counted from 0. It returns "" after the
+	"chaosctl/metrics"
+)
+
+// SharedTry returns the schedules of one of the tries that complete the proof if they all pass, counted from 0. It returns none after the
 // last one, and if the task needs a new cluster for each try.
-func (t *Tally) SharedTry(index int) string {
+func (t *Tally) SharedTry(index int) []string {
 	own := t.variants[0]
 	if !t.task.IsAtRequest || t.hasLeftShared || t.hasFailed() || own.ignored > 0 {
-		return ""
+		return nil
 	}
 	for _, v := range t.open() {
 		tries := v.needed - v.passed - v.ignored
@@ -15,11 +19,20 @@ func (t *Tally) SharedTry(index int) string {
 			tries = min(tries, t.task.MaxTries-v.passed)
 		}
 		if index < tries {
-			return v.schedules[0]
+			return v.cycles(t.task, v.schedules[0])
 		}
 		index -= tries
 	}
-	return ""
+	return nil
+}
+
+// isShared reports whether the cluster of a cycle has run more than the earlier cycles of its try.
+func (t *Tally) isShared(r metrics.Record) bool {
+	own := slices.Index(t.task.Before, r.FaultSpec)
+	if t.variantOf(r) != nil {
+		own = len(t.task.Before)
+	}
+	return t.task.IsAtRequest && len(r.PrecededBy) > max(own, 0)
 }
 
 // addShared takes a cycle whose cluster has run other tests. Only a pass counts there. An earlier test may have done the damage that

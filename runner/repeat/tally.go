@@ -44,6 +44,14 @@ func (v *variant) awaitsRunning() bool {
 	return v.passed == 0 && v.unseen > 0 && v.started > v.ignored && unseenWeight*v.started >= v.patience
 }
 
+// cycles returns the schedules of a try.
+func (v *variant) cycles(task Task, schedule string) []string {
+	if len(v.before) > 0 {
+		return append(slices.Clone(v.before), schedule)
+	}
+	return append(slices.Clone(task.Before), schedule)
+}
+
 func (v *variant) isDone() bool {
 	if v.variation != "" { // its faults may seldom have an effect
 		return v.passed+v.ignored >= v.needed || v.isGivenUp()
@@ -188,10 +196,7 @@ func (t *Tally) Next() []string {
 	v := slices.MinFunc(open, func(a, b *variant) int { return a.started - b.started })
 	schedule := v.schedules[v.started%len(v.schedules)]
 	v.started++
-	if len(v.before) > 0 {
-		return append(slices.Clone(v.before), schedule)
-	}
-	return append(slices.Clone(t.task.Before), schedule)
+	return v.cycles(t.task, schedule)
 }
 
 // Has reports whether a cycle has one of the schedules of the task.
@@ -211,7 +216,7 @@ func (t *Tally) variantOf(r metrics.Record) *variant {
 
 // Add counts a cycle. A known failure of another kind neither fails the task nor proves anything.
 func (t *Tally) Add(r metrics.Record) {
-	if t.task.IsAtRequest && len(r.PrecededBy) > 0 {
+	if t.isShared(r) {
 		t.addShared(r)
 		return
 	}
