@@ -6,6 +6,7 @@ import (
 
 	"chaosctl/internal/input/storedfile"
 	"chaosctl/metrics"
+	"chaosctl/metrics/history"
 	"chaosctl/reports"
 	"chaosctl/runner"
 	"chaosctl/runner/crashplan"
@@ -43,19 +44,22 @@ func OpenUnfinished(dir string) (*Unfinished, bool) {
 
 // Records returns a record for each point, and one for the missing rest, so that the reports of campaigns can read the result.
 func (u *Unfinished) Records() (all []metrics.Record) {
-	add := func(number int, fault string, verdict metrics.Verdict, findings []metrics.Finding) {
-		all = append(all, metrics.Record{
-			Schema: metrics.Schema, Format: storedfile.Format, Campaign: u.Task.Campaign.ID, Seed: u.Report.Seed, Attempts: 1,
-			Cycle: number, Fault: fault, FaultSpec: fault, Verdict: verdict, Findings: findings,
-		})
-	}
 	for _, p := range slices.Concat(u.Report.Points, u.Report.LivePoints) {
 		if p.Skipped == "" {
-			add(p.Number, p.Fault, p.Verdict, p.Findings)
+			r := u.recordOf(p)
+			r.FaultWindows = []history.FaultWindow{{ID: p.Fault, Fault: p.Fault, Effective: true}}
+			all = append(all, r)
 		}
 	}
-	add(1, "none", metrics.Inconclusive, []metrics.Finding{{Checker: "sweep", Verdict: metrics.Inconclusive, Gating: true, Reason: u.Report.Note}})
-	return all
+	missing := metrics.Finding{Checker: "sweep", Verdict: metrics.Inconclusive, Gating: true, Reason: u.Report.Note}
+	return append(all, u.recordOf(Point{Number: 1, Fault: "none", Verdict: missing.Verdict, Findings: []metrics.Finding{missing}}))
+}
+
+func (u *Unfinished) recordOf(p Point) metrics.Record {
+	return metrics.Record{
+		Schema: metrics.Schema, Format: storedfile.Format, Campaign: u.Task.Campaign.ID, Seed: u.Report.Seed, Attempts: 1,
+		Cycle: p.Number, Fault: p.Fault, FaultSpec: p.Fault, Verdict: p.Verdict, Findings: p.Findings, Acked: p.Acknowledged,
+	}
 }
 
 // Summarize returns the summary of the records.
