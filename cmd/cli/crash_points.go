@@ -20,11 +20,11 @@ import (
 	"chaosctl/runner"
 	"chaosctl/runner/campaign"
 	"chaosctl/runner/catalog"
-	"chaosctl/runner/crashplan"
 	"chaosctl/runner/event"
 	"chaosctl/runner/schedule"
 	"chaosctl/runner/tools/crashpoints"
 	"chaosctl/runner/tools/crashpoints/crashnode"
+	"chaosctl/runner/tools/journal"
 )
 
 const (
@@ -178,10 +178,10 @@ func runCrashPoints(c *cli.Context, env Env, plan *campaign.Plan, task crashpoin
 	report := crashpoints.NewReport(task, plan.Service.Name)
 	var progress func(crashpoints.Point, int)
 	var taskErr error
-	journal := crashplan.NewJournal(plan.Dir)
+	writer := journal.New(plan.Dir)
 	options := campaign.Options{
 		Begin: func() {
-			journal.Append(event.Event{}) // the run may be killed while it records
+			writer.Append(event.Event{}) // the run may be killed while it records
 			progress = env.crashPointsProgress(task, c.Bool(flagQuiet))
 			if !task.IsRepeat {
 				taskErr = outputError(task.Store(plan.Plan))
@@ -192,7 +192,7 @@ func runCrashPoints(c *cli.Context, env Env, plan *campaign.Plan, task crashpoin
 				return errors.New(e.Error)
 			}
 			if e.Step != nil {
-				journal.Append(e)
+				writer.Append(e)
 			}
 			point, err := report.Add(e)
 			if point != nil && point.Skipped == "" {
@@ -216,7 +216,7 @@ func runCrashPoints(c *cli.Context, env Env, plan *campaign.Plan, task crashpoin
 		storeErr = outputError(report.Store())
 	}
 	if err == nil && storeErr == nil {
-		storeErr = outputError(crashplan.RemoveJournal(plan.Dir))
+		storeErr = outputError(journal.Remove(plan.Dir))
 	}
 	if signal != nil {
 		return report, errors.Join(interrupted(signal), storeErr)

@@ -3,7 +3,7 @@ package crashcommand
 import (
 	"slices"
 
-	"chaosctl/runner/crashplan"
+	"chaosctl/runner/tools/journal"
 )
 
 // checkpoint is a step of the journal. Its report is not concluded, and leaves out the first points of the earlier steps, which are
@@ -35,7 +35,7 @@ func hasSameResult(a, b *Point) bool {
 
 // OpenUnfinished returns the result so far of a command's sweep that did not finish. It returns false for any other folder.
 func OpenUnfinished(dir string) (*Report, bool) {
-	steps, _ := crashplan.ReadJournal[checkpoint](dir)
+	steps, _ := journal.Read[checkpoint](dir)
 	var r Report
 	points := []Point{}
 	for _, step := range steps {
@@ -50,7 +50,7 @@ func OpenUnfinished(dir string) (*Report, bool) {
 	}
 	r.Dir = Resolve(dir)
 	r.Points = points
-	r.Doubts = slices.Insert(r.Doubts, 0, crashplan.Unfinished(len(points), r.Total))
+	r.Doubts = slices.Insert(r.Doubts, 0, journal.Unfinished(len(points), r.Total))
 	r.conclude()
 	if r.Failed > 0 {
 		r.Summary += "; the sweep did not finish"

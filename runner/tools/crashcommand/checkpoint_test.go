@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"chaosctl/metrics"
-	"chaosctl/runner/crashplan"
+	"chaosctl/runner/tools/journal"
 )
 
 func TestJournalHasTheResultSoFar(t *testing.T) {
@@ -26,14 +26,14 @@ func TestJournalHasTheResultSoFar(t *testing.T) {
 		"taken back": {[][]Point{{failed}, {passed(3)}}, metrics.Inconclusive, "did not finish: 1 of 3"},
 	} {
 		dir := t.TempDir()
-		journal := crashplan.NewJournal(dir)
+		writer := journal.New(dir)
 		var steps checkpoints
 		r := Task{Public: Settings{Command: []string{"save"}}}.newReport()
 		r.Total = 3
 		for _, r.Points = range test.states {
-			journal.Append(steps.next(r))
+			writer.Append(steps.next(r))
 		}
-		path := filepath.Join(dir, crashplan.JournalFile)
+		path := filepath.Join(dir, journal.File)
 		text, _ := os.ReadFile(path)
 		os.WriteFile(path, append(text, text[:len(text)/4]...), 0o644) // as on a full disk
 		got, isOpen := Open(dir)

@@ -19,6 +19,7 @@ import (
 	"chaosctl/metrics"
 	"chaosctl/reports"
 	"chaosctl/runner/crashplan"
+	"chaosctl/runner/tools/journal"
 )
 
 const (
@@ -94,7 +95,7 @@ func (r *Report) Store() error {
 	if err != nil {
 		return err
 	}
-	return crashplan.RemoveJournal(r.Dir)
+	return journal.Remove(r.Dir)
 }
 
 // Open returns false unless a path is the folder or the report of a command's sweep.

@@ -16,7 +16,7 @@ import (
 	"chaosctl/internal/files/workcopy"
 	"chaosctl/internal/linux/overlay"
 	"chaosctl/internal/stdlib/each"
-	"chaosctl/runner/crashplan"
+	"chaosctl/runner/tools/journal"
 )
 
 var errNoOverlay = errors.New("no overlay")
@@ -45,7 +45,7 @@ func (w *workspace) useOverlay(t Task, root string) (_ confine.Border, env []str
 	}
 	w.place = p
 	if confine.Contains(t.Source, t.Dir) {
-		p.journal = filepath.Join(t.Dir, crashplan.JournalFile)
+		p.journal = filepath.Join(t.Dir, journal.File)
 		p.olds[p.journal] = workcopy.Content{}
 	}
 	w.temp = t.usersTemp()

@@ -33,6 +33,7 @@ import (
 	"chaosctl/runner/crashplan"
 	"chaosctl/runner/cycle"
 	"chaosctl/runner/event"
+	"chaosctl/runner/tools/journal"
 	"chaosctl/runner/tools/up"
 )
 
@@ -189,8 +190,8 @@ func runChild(ctx context.Context, executable string, t Task, isolate func(*sysc
 	if err := gob.NewEncoder(&encoded).Encode(t); err != nil {
 		return last, err
 	}
-	journal := crashplan.NewJournal(t.Dir) // the child cannot write it, because its overlay discards all changes
-	journal.Append(checkpoint{Report: *t.newReport()})
+	writer := journal.New(t.Dir) // the child cannot write it, because its overlay discards all changes
+	writer.Append(checkpoint{Report: *t.newReport()})
 	options := child.Options{Executable: executable, Program: programName, Marked: true, Stop: ctx.Done(), TempDir: t.TempDir, Isolate: isolate}
 	process, err := child.Start(context.WithoutCancel(ctx), options, encoded.Bytes())
 	if err != nil {
@@ -201,7 +202,7 @@ func runChild(ctx context.Context, executable string, t Task, isolate func(*sysc
 		last = update{}
 		decodeErr = errors.Join(decodeErr, json.Unmarshal(e.Step, &last))
 		if last.Checkpoint != nil {
-			journal.Append(last.Checkpoint)
+			writer.Append(last.Checkpoint)
 			progress(last.Progress)
 		}
 	})

@@ -11,6 +11,7 @@ import (
 	"chaosctl/internal/stdlib/each"
 	"chaosctl/runner/crashplan"
 	"chaosctl/runner/event"
+	"chaosctl/runner/tools/journal"
 )
 
 // Coverage is the size of a recording.
@@ -63,7 +64,7 @@ type Report struct {
 // File returns the path of the file that has the points.
 func (r Report) File() string {
 	if r.isKilled {
-		return filepath.Join(r.Dir, crashplan.JournalFile)
+		return filepath.Join(r.Dir, journal.File)
 	}
 	return filepath.Join(r.Dir, crashplan.ReportFile)
 }
@@ -129,7 +130,7 @@ func (r *Report) Conclude(t Task) {
 	r.Decide(r.isKilled || isUnfinished || lacksWrites)
 	switch {
 	case r.isKilled:
-		r.Note = crashplan.Unfinished(r.Checked+len(r.LivePoints), r.Total+r.LivePlanned)
+		r.Note = journal.Unfinished(r.Checked+len(r.LivePoints), r.Total+r.LivePlanned)
 	case r.Failed > 0:
 		if r.NeedTornAppend > 0 {
 			r.Note = fmt.Sprintf("%d of %d failures need a torn append, which ext4 with its default options prevents; --whole-appends leaves them out",

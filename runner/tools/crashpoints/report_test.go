@@ -8,8 +8,8 @@ import (
 	"chaosctl/metrics"
 	"chaosctl/reports"
 	"chaosctl/runner"
-	"chaosctl/runner/crashplan"
 	"chaosctl/runner/event"
+	"chaosctl/runner/tools/journal"
 )
 
 func TestFailedSweepSaysWhatItHasChecked(t *testing.T) {
@@ -62,10 +62,10 @@ func TestJournalHasTheResultSoFar(t *testing.T) {
 		if err := reports.WriteCampaign(dir, runner.Campaign{Course: Task{Dir: dir}.Course()}); err != nil {
 			t.Fatal(err)
 		}
-		journal := crashplan.NewJournal(dir)
+		writer := journal.New(dir)
 		for kind, value := range map[event.Type]any{event.StepStarted: Coverage{Total: 1}, event.StepFinished: point} {
 			step, _ := json.Marshal(value)
-			journal.Append(event.Event{Type: kind, Step: step})
+			writer.Append(event.Event{Type: kind, Step: step})
 		}
 		got, isOpen := OpenUnfinished(dir)
 		if !isOpen || got.Report.Verdict != want || got.Summarize().Verdict != want || !strings.Contains(got.Report.Note, "did not finish: 1 of 1") {

@@ -9,8 +9,8 @@ import (
 	"chaosctl/metrics/history"
 	"chaosctl/reports"
 	"chaosctl/runner"
-	"chaosctl/runner/crashplan"
 	"chaosctl/runner/event"
+	"chaosctl/runner/tools/journal"
 )
 
 // Unfinished is the result so far of a run that was killed, or could not store its result.
@@ -21,7 +21,7 @@ type Unfinished struct {
 
 // OpenUnfinished reads the journal of a run, which has the events that Report.Add takes. It returns false for any other folder.
 func OpenUnfinished(dir string) (*Unfinished, bool) {
-	steps, isUnfinished := crashplan.ReadJournal[event.Event](dir)
+	steps, isUnfinished := journal.Read[event.Event](dir)
 	var c runner.Campaign
 	if !isUnfinished || reports.ReadCampaign(dir, &c) != nil || c.Sweep == nil {
 		return nil, false
