@@ -87,7 +87,7 @@ func regressionTask(ctx context.Context, file reproducer.File, p *Plan) (repeat.
 	}
 	isShared := isAtRequest(c, p.Plan)
 	if isShared {
-		c = c.Twice()
+		c = c.WithHits(file.Rate().Hits())
 	}
 	task, err := taskOf(file, c, p.Plan)
 	for _, one := range cluster {

@@ -77,7 +77,7 @@ func (g *ReplayGroup) Plan(user Request) (*Plan, error) {
 	controlsLoss := false
 	for i, failure := range g.failures {
 		f := *failure
-		f.Best.Case = f.Best.Twice()
+		f.Best.Case = f.Best.WithHits(f.File.Rate().Hits())
 		if err := f.repeatIn(p, user); err != nil {
 			return nil, err
 		}

@@ -92,6 +92,16 @@ func (r Rate) passesForFix() int {
 	return passes
 }
 
+// Hits returns how often a test at a request hits it in one cycle. That cycle is the whole proof if the failure has never passed. So it
+// gets the passes of the rate, at most as many as show a bug that needs one of two workers.
+func (r Rate) Hits() int {
+	const least, most = 2, 7
+	if r.Failed == 0 || r.Failed < r.Cycles {
+		return least
+	}
+	return min(max(least, r.passesForFix()), most)
+}
+
 // excludedRate returns the lowest rate of failures that some passes in a row rule out. For 11 passes, that is 24 %.
 func excludedRate(passes int) float64 { return 1 - math.Pow(1-confidence, 1/float64(passes)) }
 
@@ -106,5 +116,5 @@ func (t Task) Needed() int {
 	return max(t.MinPasses, t.Rate.passesForFix())
 }
 
-// isCertain reports whether a pass cannot be luck: the fault waits for its request, no other client runs, and no cycle has ever passed.
+// isCertain reports whether one pass is a proof: see Rate.Hits.
 func (t Task) isCertain() bool { return t.IsAtRequest && t.Rate.Failed == t.Rate.Cycles }

@@ -58,13 +58,15 @@ func (c Case) Variations(kinds []fault.Kind, request string) []Variation {
 	return all
 }
 
-// Twice returns a case that repeats its rounds at once. The second hit meets other values, and a service that has already recovered once.
-// It costs far less than another cycle. A long chain stays as it is.
-func (c Case) Twice() Case {
-	if rounds := len(c.Rounds); rounds <= maxRepeatedRounds {
-		c.Rounds = slices.Concat(c.Rounds, c.Rounds)
-		c.Rounds[rounds].AtOnce = true
+// WithHits returns a case that runs its rounds several times, without a wait for recovery. Later hits meet other values, and a service
+// that has already recovered once. They cost far less than further cycles. A long chain repeats only its last round, which has failed.
+func (c Case) WithHits(hits int) Case {
+	again := slices.Clone(c.Rounds)
+	if len(again) > maxRepeatedRounds {
+		again = again[len(again)-1:]
 	}
+	again[0].AtOnce = true
+	c.Rounds = slices.Concat(c.Rounds, slices.Repeat(again, hits-1))
 	return c
 }
 
