@@ -20,7 +20,7 @@ func requestTests(t *testing.T, c Course) *Plan {
 	task.IsAtRequest = true
 	task.Rate = repeat.Rate{Failed: 29, Cycles: 30} // it needs three passes
 	for _, name := range []string{"a", "b", "c"} {
-		s, err := schedule.Parse(p.Registry.Faults, fmt.Sprintf(`on operation "%s" drop_acks(request="COMMIT",count=1) with(burst=1)`, name))
+		s, err := schedule.Parse(p.Registry.Faults, fmt.Sprintf(`on operation %q drop_acks(request="COMMIT",count=1) with(burst=1)`, name))
 		if err != nil {
 			t.Fatal(err)
 		}
