@@ -48,6 +48,7 @@ type Failure struct {
 	Interruption *Interruption `json:"interruption,omitempty"` // as in Symptom
 	Met          []string      `json:"met,omitempty"`          // as in Symptom
 	Awaited      []string      `json:"awaited,omitempty"`      // as in Symptom
+	Candidates   []Candidates  `json:"candidates,omitempty"`   // as in Symptom
 
 	Cause     Attribution `json:"cause,omitzero"`
 	Alongside []Signature `json:"alongside,omitempty"` // the other failures of its example
@@ -156,7 +157,7 @@ func newFailureExample(r Record, f Finding, s Symptom, position int) failureExam
 			Checker: f.Checker, Verdict: f.Verdict, Guarantee: f.Guarantee, Fault: r.Group(), Cycle: r.Cycle, Schedule: r.FaultSpec,
 			Reason: cmp.Or(s.Reason, f.Reason), Keys: f.Keys, Following: s.Following, Points: pointsOfFailure(r),
 			Excerpt: Excerpt(r.FaultSpec, r.FaultWindows, s.SeenMS), Trial: smallerTrial(r, s), Hint: hintOf(r, f),
-			Interruption: s.Interruption, Met: s.Met, Awaited: s.Awaited,
+			Interruption: s.Interruption, Met: s.Met, Awaited: s.Awaited, Candidates: s.Candidates,
 		},
 		finding: f, harshness: level,
 		complexity: []int{

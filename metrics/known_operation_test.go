@@ -190,3 +190,27 @@ func TestTrustedDiskIsNotBlamedForDataThatIsThere(t *testing.T) {
 		}
 	}
 }
+
+func TestUntracedFailureJoinsTheOperationOfItsCandidates(t *testing.T) {
+	t.Parallel()
+	s := metrics.Summarize(metrics.CampaignInfo{}, []metrics.Record{failingAt("order", "carts").record(), failingAt("order", "items").record()})
+	guilty := string(s.Failures[0].Request)
+	for name, test := range map[string]struct {
+		request, operation, disk string
+		problems                 int
+	}{
+		"a guilty request":  {request: guilty, problems: 1},
+		"another request":   {request: "api → db: DELETE FROM sessions", problems: 2},
+		"another operation": {request: guilty, operation: "refund", problems: 2},
+		"a loss":            {request: guilty, disk: failure.PowerCutDisk, problems: 2},
+	} {
+		cut := metrics.Failure{
+			Verdict: metrics.Fail, Signature: "invariant: once", Checker: "once", Scope: metrics.Scope{Disk: test.disk},
+			Cause:      metrics.Attribution{Faults: []string{"power_cut"}, Harshness: 3},
+			Candidates: []metrics.Candidates{{Requests: []string{test.request}, Operation: test.operation}},
+		}
+		if got := problem.List(metrics.Summary{Failures: append([]metrics.Failure{cut}, s.Failures...)}); len(got) != test.problems {
+			t.Errorf("%s: got the problems %v", name, got)
+		}
+	}
+}

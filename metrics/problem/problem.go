@@ -171,12 +171,21 @@ func isSameCrash(a, b metrics.Failure) bool {
 func joinWider(groups [][]metrics.Failure) [][]metrics.Failure {
 	entries := entriesOf(slices.Concat(groups...))
 	return merge(groups, func(a, b metrics.Failure) bool {
-		return a.Request != "" && b.Request != "" && slices.ContainsFunc(entries, func(k metrics.KnownFailure) bool {
+		return a.Request != "" && slices.ContainsFunc(entries, func(k metrics.KnownFailure) bool {
 			accepts := func(f metrics.Failure) bool {
 				return k.Signature == f.Signature.WithAnyMessage() && k.ID().Is(f.ID(), failure.Covering)
 			}
-			return k.Request != "" && accepts(a) && accepts(b)
+			isTraced := b.Request != "" || k.Request == failure.AnyRequest && mayBeAt(b, a.Scope)
+			return k.Request != "" && isTraced && accepts(a) && accepts(b)
 		})
+	})
+}
+
+// mayBeAt reports whether a guilty request is a candidate of a failure that has lost no data. Suppose that an operation breaks a sum
+// wherever it is interrupted. A power cut of its database then breaks that sum too, even if no trial has had the time to show it.
+func mayBeAt(f metrics.Failure, guilty failure.Scope) bool {
+	return f.Disk == "" && slices.ContainsFunc(f.Candidates, func(c metrics.Candidates) bool {
+		return cmp.Or(c.Operation, guilty.Operation) == guilty.Operation && slices.Contains(c.Requests, string(guilty.Request))
 	})
 }
 
