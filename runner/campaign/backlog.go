@@ -57,7 +57,7 @@ func (o *occurrence) isNarrowed() bool {
 	return o.symptom.Interruption != nil && len(o.symptom.Interruption.Steps) == 0
 }
 
-// isUnnamed reports whether trials must show its request, or whether it is known.
+// isUnnamed reports whether it needs its trials at once: its own cycle shows no request, or they may find it to be known.
 func (o *occurrence) isUnnamed() bool {
 	return o.symptom.Interruption == nil || o.isNarrowed() || len(o.entries) > 0
 }
