@@ -27,7 +27,7 @@ type Entry struct {
 	IsHandshake bool
 	IsRead      bool
 	IsOneWay    bool
-	Errors      ErrorSet // that any of them could get
+	Errors      ErrorSet // that any of them could get, and that a caller can overcome
 }
 
 // Catalog counts the names of one link, within a limit. The zero value is ready. It is not safe for concurrent use.
@@ -57,7 +57,7 @@ func (c *Catalog) Add(r Request) {
 	isNew := c.entries[name] == nil
 	c.count(Entry{
 		Name: name, Protocol: r.Protocol, Count: 1, IsHandshake: r.IsHandshake, IsRead: r.IsRead, IsOneWay: r.IsOneWay,
-		Errors: r.possibleErrors(),
+		Errors: r.possibleErrors() &^ permanent, // a correct caller gives up, which would break the invariants of a search
 	})
 	if isNew && mayEndWithValue(r) && len(c.valuePrefixes) < maxValuePrefixes {
 		c.mergeSiblings(name)

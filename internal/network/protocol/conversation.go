@@ -13,6 +13,7 @@ const (
 	Kafka      = "kafka"
 	NATS       = "nats"
 	MongoDB    = "mongodb"
+	SMTP       = "smtp"
 	Unknown    = "tcp"
 )
 

@@ -38,7 +38,7 @@ func AimsAtExchanges(pattern string) bool {
 
 // KeepsExchanges reports whether faults can aim at the exchanges of a protocol although it has a decoder. Stored schedules do so.
 func KeepsExchanges(protocol string) bool {
-	return slices.Contains([]string{AMQP, Kafka, NATS, MongoDB}, protocol)
+	return slices.Contains([]string{AMQP, Kafka, NATS, MongoDB, SMTP}, protocol)
 }
 
 // NewExchanges returns a conversation that sees only exchanges. Their IDs are negative, so they differ from those of requests.

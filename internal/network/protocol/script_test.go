@@ -32,6 +32,7 @@ func allScripts() map[string]scripts {
 		protocol.HTTP: httpScripts(), protocol.GRPC: grpcScripts(), protocol.PostgreSQL: postgresScripts(),
 		protocol.MySQL: mysqlScripts(), protocol.Redis: redisScripts(), protocol.Unknown: exchangeScripts(),
 		protocol.AMQP: amqpScripts(), protocol.Kafka: kafkaScripts(), protocol.NATS: natsScripts(), protocol.MongoDB: mongoScripts(),
+		protocol.SMTP: smtpScripts(),
 	}
 }
 

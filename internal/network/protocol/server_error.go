@@ -13,11 +13,11 @@ const AnyError ServerError = "any"
 
 // ServerErrors returns all errors, in the order of their bits in an ErrorSet.
 func ServerErrors() []ServerError {
-	return []ServerError{"deadlock", "timeout", "oom", "read-only", "loading", "unavailable", "refused"}
+	return []ServerError{"deadlock", "timeout", "oom", "read-only", "loading", "unavailable", "refused", "temporary", "permanent"}
 }
 
 // ErrorSet holds some of ServerErrors.
-type ErrorSet uint8
+type ErrorSet uint16
 
 const (
 	deadlock ErrorSet = 1 << iota
@@ -27,6 +27,8 @@ const (
 	loading
 	unavailable
 	refused
+	temporary
+	permanent
 )
 
 // Names returns the errors in the order of ServerErrors.

@@ -68,6 +68,9 @@ func (c *Conversation) ToServer(data []byte) []byte {
 		d.refuser.editor = &c.editor
 		return d.refuser.filter(data)
 	}
+	if d, ok := c.cursor.decoder.(*smtpDecoder); ok {
+		return d.filter(data, &c.editor)
+	}
 	return c.cursor.owedTypes.restore(data)
 }
 
