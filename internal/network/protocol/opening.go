@@ -43,6 +43,8 @@ func decoderOfOpening(data []byte, isServer bool) decoder {
 	switch {
 	case isServer && bytes.HasPrefix(data, []byte(natsGreeting)):
 		return &natsDecoder{replies: map[string]int{}}
+	case isServer && opensSMTP(data):
+		return &smtpDecoder{}
 	case isServer:
 	case bytes.HasPrefix(data, []byte(amqpHeader)):
 		return &amqpDecoder{channels: map[int]*amqpChannel{}}
