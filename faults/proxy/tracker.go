@@ -32,7 +32,8 @@ const shortestPatience = 100 * time.Millisecond
 //
 // It also sees the timeout of a caller that keeps its connection. A client of HTTP/2 says so, and one of a database may. Otherwise, suppose
 // that GET a gets no response, and GET b follows after 500 ms. Then the caller has abandoned GET a, and may take its response for that of
-// GET b. If GET b follows after 5 ms instead, several callers share the connection, and its pauses mean nothing.
+// GET b. If GET b follows after 5 ms instead, several callers share the connection, and its pauses mean nothing. They also mean nothing if
+// the protocol or the client's library is made for sharing: see protocol.Conversation.MayReplace.
 type requestTracker struct {
 	mu           sync.Mutex
 	conversation protocol.Conversation
@@ -46,6 +47,7 @@ type requestTracker struct {
 
 	abandoned chan struct{}            // of the requests since the last timeout
 	canceled  map[uint32]chan struct{} // of the streams that are canceled or hit
+	awaited   protocol.Request         // the first one since a timeout, or since the client had all its responses
 	isShared  bool
 }
 
@@ -64,8 +66,12 @@ func (t *requestTracker) fromClient(data []byte, isHeld bool) chunk {
 	next := chunk{data: data, arrived: t.lastData}
 	for i, decoded := range t.conversation.FromClient(data) {
 		_, isPipelined := t.unanswered[t.last.ID]
-		if i == 0 && !decoded.IsOneWay && (isPipelined || isHeld) {
-			t.judgePause(next.arrived.Sub(t.last.arrived))
+		switch {
+		case i > 0, decoded.IsOneWay:
+		case isPipelined, isHeld:
+			t.judgePause(decoded, next.arrived.Sub(t.last.arrived))
+		default:
+			t.awaited = decoded
 		}
 		t.last = &request{Request: decoded, arrived: next.arrived, isPipelined: isPipelined, abandoned: t.abandoned}
 		if t.last.isHTTP1() {
@@ -108,10 +114,11 @@ func (t *requestTracker) fromServer(data []byte) chunk {
 }
 
 // judgePause takes the time from a request without a response to the next one; mu is held.
-func (t *requestTracker) judgePause(pause time.Duration) {
+func (t *requestTracker) judgePause(next protocol.Request, pause time.Duration) {
 	t.isShared = t.isShared || pause < shortestPatience
-	if !t.isShared {
+	if !t.isShared && t.conversation.MayReplace(next, t.awaited) {
 		t.abandon()
+		t.awaited = next
 	}
 }
 
@@ -160,6 +167,12 @@ func (t *requestTracker) upgrade() protocol.RequestLine {
 		return protocol.RequestLine{}
 	}
 	return t.lastLine
+}
+
+func (t *requestTracker) statusAfterUpgrade(status int) []byte {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.conversation.StatusAfterUpgrade(status)
 }
 
 // stall returns why the end of a response may never show, or nothing, and how long both sides have been silent.

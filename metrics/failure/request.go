@@ -23,10 +23,10 @@ func (r Request) WholeLink() Request {
 }
 
 // Covers reports whether a request equals another one, or stands for it. "POST /orders/*" does not cover "POST /orders/*/refund",
-// which is other code.
+// which is other code. "POST /" covers each operation of AWS at that path, such as "POST / PutItem".
 func (r Request) Covers(other Request) bool {
 	switch {
-	case r == other:
+	case r == other, r.hasOperationIn(other):
 		return true
 	case other == "" || !strings.Contains(string(r), "*"):
 		return false
@@ -36,6 +36,11 @@ func (r Request) Covers(other Request) bool {
 	expression := strings.ReplaceAll(regexp.QuoteMeta(string(r)), `\*`, `[^/:. ]*`)
 	isMatch, _ := regexp.MatchString("^"+expression+"$", string(other)) // a pattern that is no UTF-8 matches nothing
 	return isMatch
+}
+
+func (r Request) hasOperationIn(other Request) bool {
+	_, name := r.split()
+	return strings.HasPrefix(name, "POST /") && strings.HasPrefix(string(other), string(r)+" ")
 }
 
 // Overlaps reports whether two requests may be the same. Either may be unknown, or have a mask: a proxy that has seen fewer requests

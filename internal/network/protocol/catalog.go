@@ -191,7 +191,7 @@ func maxWordsAfter(prefix string) int {
 func mayEndWithValue(r Request) bool {
 	switch r.Protocol {
 	case HTTP:
-		return true
+		return strings.Count(r.Name, " ") == 1 // an operation of AWS follows a second space
 	case AMQP, NATS:
 		return endsWithSubject(r.Name)
 	case Redis:

@@ -75,8 +75,8 @@ func (c *Conversation) IsOpaque() bool {
 
 // IsHTTP1 reports whether the connection has carried a request of HTTP/1, and no other protocol since.
 func (c *Conversation) IsHTTP1() bool {
-	_, ok := c.cursor.decoder.(*httpDecoder)
-	return ok && c.cursor.lastID > 0
+	d, ok := c.cursor.decoder.(*httpDecoder)
+	return ok && (c.cursor.lastID > 0 || d.unnamed != nil)
 }
 
 // Session returns the key by which Request.Cancels refers to this connection, or nothing.

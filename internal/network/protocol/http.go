@@ -13,12 +13,20 @@ type httpDecoder struct {
 	pending  []httpCall
 	answered httpCall // of the current response; zero for an interim one, or one without a request
 	isTunnel bool     // another protocol follows the current response
+
+	unnamed *httpPost // nil unless the current request is not yet reported
 }
 
 type httpCall struct {
 	id        int
 	isHead    bool
 	isConnect bool
+}
+
+// httpPost is a POST whose name may depend on its headers or its body.
+type httpPost struct {
+	request Request
+	aws     awsCall
 }
 
 func (d *httpDecoder) readClient(c *cursor) bool {
@@ -45,19 +53,49 @@ func (d *httpDecoder) readClient(c *cursor) bool {
 	}
 	r := httpRequest(method, target)
 	r.Line = RequestLine{Method: method, Target: target}
-	id := c.request(HTTP, r)
-	d.pending = append(d.pending, httpCall{id: id, isHead: method == "HEAD", isConnect: method == "CONNECT"})
+	if method == "POST" {
+		d.unnamed = &httpPost{request: r}
+	} else {
+		d.report(c, r)
+	}
 	*m = httpMessage{line: m.line, part: httpHeaders}
 	return true
+}
+
+func (d *httpDecoder) report(c *cursor, r Request) {
+	method := r.Line.Method
+	d.pending = append(d.pending, httpCall{id: c.request(HTTP, r), isHead: method == "HEAD", isConnect: method == "CONNECT"})
+}
+
+// nameCall takes the piece of a POST that was just read, and reports the request once its name is known.
+func (d *httpDecoder) nameCall(c *cursor, piece []byte, isOfHeaders bool) {
+	m := &d.request
+	aws := &d.unnamed.aws
+	if !isOfHeaders {
+		aws.noteBody(piece)
+	} else if m.line.isComplete {
+		name, value, _ := strings.Cut(string(m.line.text), ":")
+		aws.noteHeader(strings.ToLower(name), strings.TrimSpace(value))
+	}
+	awaitsForm := m.part == httpBody && aws.needsBody() && !m.hasExpect
+	if m.part != httpHeaders && !awaitsForm {
+		d.report(c, aws.rename(d.unnamed.request))
+		d.unnamed = nil
+	}
 }
 
 func (d *httpDecoder) readRequestRest(c *cursor) bool {
 	m := &d.request
 	wasInHeaders := m.part == httpHeaders
+	start := c.position
 	if !m.readRest(c) {
 		return false
 	}
-	c.skip()
+	if d.unnamed == nil {
+		c.skip()
+	} else {
+		d.nameCall(c, c.data[start:c.position], wasInHeaders)
+	}
 	switch {
 	case m.part == httpStartLine:
 		c.signal(Signal{Kind: Ended})
@@ -110,6 +148,9 @@ func httpStatus(code string) Status {
 
 func (d *httpDecoder) readServer(c *cursor) bool {
 	m := &d.response
+	if d.unnamed != nil && len(d.pending) == 0 && m.part == httpStartLine { // a response must not precede the report of its request
+		return false
+	}
 	if c.lastID == 0 { // only a server of HTTP/2 sends before the first line is complete
 		if !strings.HasPrefix(http2Preface, string(d.request.line.text)) {
 			return false
@@ -133,7 +174,11 @@ func (d *httpDecoder) readServer(c *cursor) bool {
 		part.Remaining = m.remaining
 	}
 	c.respond(part)
-	if part.IsComplete && d.isTunnel {
+	switch {
+	case !part.IsComplete || !d.isTunnel:
+	case d.answered.id == 0 && len(d.pending) == 1:
+		c.decoder = newUpgradedDecoder(d.pending[0].id)
+	default:
 		c.decoder = &tlsDecoder{} // it passes on what is not TLS
 	}
 	return true
@@ -146,7 +191,7 @@ func (d *httpDecoder) beginResponse(c *cursor) bool {
 	if !strings.HasPrefix(version, "HTTP/1.") || len(status) != 3 {
 		return false
 	}
-	isInterim := status[0] == '1' && status != "101"
+	isInterim := status[0] == '1' && (status != "101" || d.request.asksForHTTP2) // the real response then follows in HTTP/2
 	d.answered = httpCall{}
 	if !isInterim && len(d.pending) > 0 {
 		d.answered = d.pending[0]
@@ -181,6 +226,8 @@ type httpMessage struct {
 	hasLength bool
 	hasExpect bool
 	lacksBody bool // whatever the headers say
+
+	asksForHTTP2 bool
 }
 
 // readRest takes a piece of the message after its start line, and reports whether it is valid.
@@ -238,6 +285,8 @@ func (m *httpMessage) noteHeader(line []byte) bool {
 		m.remaining = int(length)
 		m.hasLength = true
 		return err == nil
+	case bytes.EqualFold(name, []byte("Upgrade")):
+		m.asksForHTTP2 = string(value) == "h2c"
 	case bytes.EqualFold(name, []byte("Expect")):
 		m.hasExpect = true
 	case bytes.EqualFold(name, []byte("Transfer-Encoding")):

@@ -28,6 +28,7 @@ const (
 	http2Reset        = 3
 	http2Settings     = 4
 	http2PushPromise  = 5
+	http2GoAway       = 7
 	http2WindowUpdate = 8
 	http2Continuation = 9
 )
@@ -60,6 +61,28 @@ func newHTTP2Decoder(prefaceTaken int) *http2Decoder {
 	return &http2Decoder{
 		preface: http2Preface[prefaceTaken:], streams: map[uint32]*http2Stream{}, window: http2InitialWindow, streamWindow: http2InitialWindow,
 	}
+}
+
+// upgradedStream carries the response to the request of HTTP/1 that has asked for HTTP/2.
+const upgradedStream = 1
+
+func newUpgradedDecoder(id int) *http2Decoder {
+	d := newHTTP2Decoder(0)
+	d.lastStream = upgradedStream
+	d.streams[upgradedStream] = &http2Stream{id: id, isSent: true}
+	return d
+}
+
+// StatusAfterUpgrade returns the last frames of a connection that has turned into HTTP/2: an empty response to its request of HTTP/1,
+// and a GOAWAY. It returns nil for any other connection.
+func (c *Conversation) StatusAfterUpgrade(status int) []byte {
+	const statusField = "\x08\x03" // of HPACK: a :status of three digits, which stays out of the table
+	if _, ok := c.cursor.decoder.(*http2Decoder); !ok {
+		return nil
+	}
+	headers := http2Frame(http2Headers, http2EndHeaders|http2EndStream, upgradedStream, []byte(statusField+strconv.Itoa(status)))
+	lastStream := binary.BigEndian.AppendUint32(nil, upgradedStream)
+	return append(headers, http2Frame(http2GoAway, 0, 0, append(lastStream, http2NoError...))...)
 }
 
 func (d *http2Decoder) readClient(c *cursor) bool {
@@ -215,6 +238,7 @@ type http2Fields struct {
 	isInterim     bool
 	status        Status
 	contentLength int
+	aws           awsCall
 }
 
 func (h *http2Fields) note(field hpack.HeaderField) {
@@ -223,6 +247,8 @@ func (h *http2Fields) note(field hpack.HeaderField) {
 		h.method = field.Value
 	case ":path":
 		h.path = field.Value
+	case awsTargetHeader:
+		h.aws.noteHeader(field.Name, field.Value)
 	case "traceparent":
 		h.traceID = traceparent.Find(field.Value)
 	case ":status":
@@ -243,7 +269,7 @@ func (h *http2Fields) note(field hpack.HeaderField) {
 func (h *http2Fields) request() (protocol string, r Request) {
 	isMethodPath := strings.HasPrefix(h.path, "/") && strings.Count(h.path, "/") == 2 && isAlphanumeric(h.path, "/._")
 	if !h.isGRPC || !isMethodPath {
-		r = httpRequest(h.method, h.path)
+		r = h.aws.rename(httpRequest(h.method, h.path))
 		r.TraceID = h.traceID
 		return HTTP, r
 	}

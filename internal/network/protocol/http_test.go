@@ -2,6 +2,7 @@ package protocol_test
 
 import (
 	"encoding/binary"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -23,6 +24,20 @@ func httpScripts() scripts {
 			request("PUT /files/*", "PUT /files/1 HTTP/1.1\r\nContent-Length: 4\r\n\r\n"),
 			pushed("HTTP/1.1 100 Continue\r\n\r\n"), sent("GET "), reply(1, httpOK), get,
 		},
+		"AWS": {
+			request("POST / PutItem", "POST / HTTP/1.1\r\nX-Amz-Target: DynamoDB_20120810.PutItem\r\nContent-Length: 2\r\n\r\n{}"),
+			request("POST / Publish", form("X-Amz-Date: 1", "Message=Action=Other&Action=Publish")),
+			request("POST / SendEmail", form("Authorization: AWS4-HMAC-SHA256 a", "Action=SendEmail&Version=1")),
+			request("POST /", form("X-Amz-Date: 1", "Action=a+secret")), request("POST /", form("Accept: */*", "Action=Secret")),
+		},
+		"upgrade to HTTP/2": {
+			request("GET /plans", "GET /plans HTTP/1.1\r\nUpgrade: h2c\r\n\r\n"),
+			pushed("HTTP/1.1 101 Switching\r\n\r\n" + frame(4, 0, 0, "")), reply(1, frame(1, 5, 1, "\x88")), sent(preface + frame(4, 0, 0, "")),
+			request("POST / PutRecord", frame(1, 5, 3, newEncoder()(":method", "POST", ":path", "/", "x-amz-target", "Kinesis.PutRecord"))),
+			reply(2, frame(1, 5, 3, "\x88")),
+		},
+		"ignored upgrade":  {request("GET /", "GET / HTTP/1.1\r\nUpgrade: h2c\r\n\r\n"), reply(1, httpOK), get},
+		"early response":   {get, reply(1, httpOK), sent("POST / HTTP/1.1\r\n"), pushed(httpOK), request("later exchange", "\r\n")},
 		"body until close": {get, part(1, "HTTP/1.0 200 OK\r\n\r\n"+httpOK)},
 		"upgrade":          {get, reply(1, "HTTP/1.1 101 Switching\r\n\r\n"), pushed("hi"), request("exchange 1", "\x81a"), reply(2, "b")},
 		"tunnel": {
@@ -36,6 +51,11 @@ func httpScripts() scripts {
 			pushed(frame(4, 0, 0, "") + frame(1, 4, 1, newEncoder()(":status", "100"))), reply(1, frame(1, 5, 1, "\x88")),
 		},
 	}
+}
+
+func form(header, body string) string {
+	return fmt.Sprintf("POST / HTTP/1.1\r\n%s\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Length: %d\r\n\r\n%s",
+		header, len(body), body)
 }
 
 const preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"

@@ -54,6 +54,8 @@ type mysqlDecoder struct {
 	session       sqlSession
 	pending       []mysqlCall
 	errors        mysqlErrorState
+
+	isInTransaction bool // by the server's last status
 }
 
 func (d *mysqlDecoder) has(capability uint64) bool { return d.capabilities&capability != 0 }
@@ -171,10 +173,21 @@ func (d *mysqlDecoder) readServer(c *cursor) bool {
 		}
 		c.respond(Response{ID: call.id, IsComplete: call.state == mysqlComplete, Status: mysqlStatus(p.payload)})
 		if call.state == mysqlComplete {
-			d.pending = d.pending[1:]
+			d.endCall(p.payload)
 		}
 	}
 	return true
+}
+
+// endCall takes the last packet of a response. Autocommit, a change of the schema and a deadlock each end a transaction without a COMMIT.
+func (d *mysqlDecoder) endCall(packet mysqlFields) {
+	d.pending = d.pending[1:]
+	if packet.fixed(1) == mysqlError && packet.fixed(2) == mysqlDeadlock {
+		d.isInTransaction = false
+	}
+	if len(d.pending) == 0 && !d.isInTransaction {
+		d.session.forgetWrites()
+	}
 }
 
 func (d *mysqlDecoder) awaitsClient(Request) bool { return d.isSendingFile }

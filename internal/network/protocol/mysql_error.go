@@ -10,6 +10,7 @@ import (
 const (
 	mysqlHeaderSize    = 4
 	mysqlInTransaction = 0x001 // a flag of the server's status
+	mysqlDeadlock      = 1213  // the number of an error
 )
 
 // mysqlErrorState holds the facts about a connection on which its errors depend.
@@ -70,7 +71,7 @@ func (d *mysqlDecoder) failure(e ErrorSet, risk sqlRisk) mysqlFailure {
 	isWrite := risk.command != "" && !strings.HasPrefix(risk.command, "SELECT")
 	switch {
 	case e == deadlock:
-		return mysqlFailure{1213, "40001", "Deadlock found when trying to get lock; try restarting transaction"}
+		return mysqlFailure{mysqlDeadlock, "40001", "Deadlock found when trying to get lock; try restarting transaction"}
 	case e == readOnly && d.errors.isMariaDB:
 		return mysqlFailure{1290, "HY000", "The MariaDB" + isReadOnly}
 	case e == readOnly:

@@ -152,7 +152,8 @@ func (d *mysqlDecoder) readStatus() uint64 {
 	}
 	status := fields.fixed(2)
 	d.errors.noteStatus(status, affectedRows)
-	d.session.isInTransaction = status&mysqlInTransaction != 0 || status&mysqlAutocommit == 0
+	d.isInTransaction = status&mysqlInTransaction != 0
+	d.session.isInTransaction = d.isInTransaction || status&mysqlAutocommit == 0
 	d.session.dialect.hasBackslashEscapes = status&mysqlNoBackslashEscapes == 0
 	return status
 }

@@ -97,6 +97,11 @@ func isWord(text string) bool {
 	return true
 }
 
+// isWordInAnyCase also accepts "ORDERS". Codes and symbols look like that too, so it suits only the beginning of a key.
+func isWordInAnyCase(text string) bool {
+	return isWord(text) || text == strings.ToUpper(text) && isWord(strings.ToLower(text))
+}
+
 // cutWords splits "job-result-17-x" into "job-result-" and "17-x".
 func cutWords(text string, accepts func(string) bool) (words, rest string) {
 	for rest = text; rest != ""; {
@@ -131,7 +136,7 @@ func maskPath(path string) string {
 // maskKey masks a key or a channel. Unlike in a path, words before a number stay, since they often are all that tells keys apart.
 func maskKey(key string) string {
 	first, separator, value := cutAny(key, wordSeparators)
-	if announcesValue(first) && isWord(first) && value != "" && !strings.Contains(value, ":") {
+	if announcesValue(first) && isWordInAnyCase(first) && value != "" && !strings.Contains(value, ":") {
 		return first + separator + "*"
 	}
 	masked := maskSegments(key, func(words, rest string) string {
@@ -156,7 +161,11 @@ func maskSegments(text string, mask func(words, rest string) string) string {
 			return name.String() + "*" // in free text, the separators belong to the value
 		}
 		isPath := strings.HasPrefix(name.String(), "/")
-		switch words, rest := cutWords(segment, isWord); {
+		accepts := isWord
+		if name.Len() == 0 {
+			accepts = isWordInAnyCase
+		}
+		switch words, rest := cutWords(segment, accepts); {
 		case isPath && isValue && isRoute(segment), isPath && isVersion(name.String(), segment):
 			name.WriteString(segment)
 		case isValue && segment != "":

@@ -12,7 +12,7 @@ import (
 
 func postgresQuery(sql string) []step { return afterStartup(sent(query(sql))) }
 func mysqlQuery(sql string) []step    { return afterLogin(0, sent(packet(0, "\x03"+sql))) }
-func httpLine(line string) []step     { return []step{sent(line + " HTTP/1.1\r\n")} }
+func httpLine(line string) []step     { return []step{sent(line + " HTTP/1.1\r\n\r\n")} }
 func redisLine(line string) []step    { return []step{sent(command(line))} }
 
 // checkNames reads lines of the form "input => name".
@@ -66,6 +66,8 @@ func TestNamesOfCommands(t *testing.T) {
 		GET note:chaos-warmup-c1.2 => GET note:* (read)
 		GET session:opensesame => GET session:* (read)
 		DEL token-opensesame => DEL token-*
+		DEL LOCK:orders:SUMMER => DEL LOCK:orders:*
+		DEL TOKEN_OPENSESAME => DEL TOKEN_*
 		DEL user_alice => DEL user_*
 		DEL asynq:{default}:pending => DEL asynq:default:pending
 		DEL cache:{"name":alice} => DEL cache:*
@@ -106,11 +108,67 @@ func TestNamesOfStatements(t *testing.T) {
 	checkNames(t, mysqlQuery, `
 		INSERT IGNORE `+"`shop`.`Orders`"+` VALUES ("secret") => INSERT INTO Orders
 		DELETE j FROM jobs j => DELETE FROM jobs
-		SELECT * FROM "secret" => SELECT FROM * (read)
+		SELECT "secret", trim("secret" FROM "secret") FROM "shop"."jobs" WHERE a IN ("secret") => SELECT FROM jobs (read)
+		INSERT INTO "credits" ("a") VALUES ("secret") => INSERT INTO credits
+		WITH "a" AS (SELECT 1 FROM "jobs") UPDATE "events_2024" SET "b" = "secret" => UPDATE events_*
 		SELECT 1 # FROM secret => SELECT (read)
 		SET NAMES utf8mb4 => SET NAMES (handshake)
 		XA COMMIT 'secret' => XA COMMIT
 		CALL pay('secret') => CALL pay`)
+}
+
+func TestCommitIsNamedAfterItsOwnWrites(t *testing.T) {
+	const autocommit, open = 2, 1
+	mysql := func(responses ...string) (steps []step) {
+		queries := []string{"INSERT INTO credits VALUES (1)", "SELECT 1"}
+		for i, response := range responses {
+			steps = append(steps, sent(packet(0, "\x03"+queries[i])), pushed(response))
+		}
+		return afterLogin(0, append(steps, sent(packet(0, "\x03COMMIT")))...)
+	}
+	postgres := func(status string) []step {
+		return afterStartup(sent(query("INSERT INTO credits VALUES (1)")), pushed(messages("C")+message("Z", status)), sent(query("COMMIT")))
+	}
+	for name, c := range map[string]struct {
+		steps []step
+		want  string
+	}{
+		"autocommit":      {mysql(okPacket(autocommit), okPacket(open)), "COMMIT"},
+		"without BEGIN":   {mysql(okPacket(open), okPacket(open)), "COMMIT after INSERT INTO credits"},
+		"deadlock":        {mysql(okPacket(open), packet(1, "\xff\xbd\x04")), "COMMIT"},
+		"other error":     {mysql(okPacket(open), packet(1, "\xff\x26\x04")), "COMMIT after INSERT INTO credits"},
+		"idle PostgreSQL": {postgres("I"), "COMMIT"},
+		"open PostgreSQL": {postgres("T"), "COMMIT after INSERT INTO credits"},
+	} {
+		if got := lastRequest(t, c.steps...).Name; got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestNamesOfSubjects(t *testing.T) {
+	checkNames(t, func(subject string) []step {
+		return []step{pushed("INFO {}\r\n"), sent("CONNECT {}\r\nPUB " + subject + " 0\r\n\r\n")}
+	}, `
+		ORDERS.new => PUB ORDERS.new
+		shop.DEAD_LETTERS.A17 => PUB shop.DEAD_LETTERS.*
+		USER.ALICE.CREATED => PUB USER.*.CREATED
+		ORDERS.DEADBEEF => PUB ORDERS.*`)
+}
+
+func TestOperationsOfAWSAreNoValues(t *testing.T) {
+	var catalog protocol.Catalog
+	const operations = 30
+	for i := range operations {
+		r := lastRequest(t, sent(fmt.Sprintf("POST / HTTP/1.1\r\nX-Amz-Target: DynamoDB_20120810.GetItem%d\r\n\r\n", i)))
+		if !r.IsRead || !r.Matches("POST /") {
+			t.Fatalf("%+v must be a read, and match its path alone", r)
+		}
+		catalog.Add(r)
+	}
+	if got := catalog.Entries(); len(got) != operations {
+		t.Errorf("got %v", got)
+	}
 }
 
 func TestRandomTokensAreMasked(t *testing.T) {

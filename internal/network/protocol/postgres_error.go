@@ -29,6 +29,7 @@ func (d *postgresDecoder) noteReady(kind byte, body []byte) {
 	d.session.isInTransaction = string(body) != "I"
 	if !d.session.isInTransaction {
 		d.session.state.endTransaction()
+		d.session.forgetWrites()
 	}
 }
 

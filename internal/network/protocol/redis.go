@@ -11,6 +11,7 @@ type redisDecoder struct {
 	transaction  transaction
 	isQueuing    bool
 	queuedErrors ErrorSet
+	isShared     bool // by many callers
 
 	// While a client of RESP2 has subscriptions, pushes look like arrays. Redis counts those of shards separately.
 	hasChannels      bool
@@ -52,6 +53,8 @@ func (d *redisDecoder) readClient(c *cursor) bool {
 	switch command.name {
 	case "MULTI":
 		d.isQueuing = true
+	case "CLIENT SETINFO":
+		d.isShared = d.isShared || sharesConnection(string(v.element(3)))
 	case "MONITOR", "SYNC", "PSYNC", "CLIENT REPLY": // replies no longer correspond to commands
 		c.fallBack()
 	}

@@ -47,6 +47,7 @@ func TestRequestsGetOnlyPossibleErrors(t *testing.T) {
 		"MySQL commit":    {commit("\x00\x01\x00\x01\x00\x00\x00"), "read-only"},
 		"without changes": {commit("\x00\x00\x00\x01\x00\x00\x00"), ""},
 		"later statement": {mysqlQuery("BEGIN; DELETE FROM t"), ""},
+		"EF Core":         {append(afterLogin(0)[:2], pushed(okPacket(2)), sent(packet(0, "\x03SET AUTOCOMMIT = 1;\nDELETE FROM t;"))), all},
 		"SET":             {redisLine("SET a 1"), "oom read-only loading"},
 		"SET in pieces":   {[]step{sent(command("SET a 1")[:9]), sent(command("SET a 1")[9:])}, ""},
 		"EXEC":            {[]step{sent(command("MULTI") + command("DEL a") + command("EXEC"))}, "read-only loading"},

@@ -1,6 +1,7 @@
 package protocol
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -45,7 +46,7 @@ func opensSMTP(data []byte) bool {
 
 func mayBeginSMTP(line []byte) bool {
 	start := strings.ToUpper(string(line[:min(len(line), len("EHLO"))]))
-	return strings.HasPrefix("EHLO", start) || strings.HasPrefix("HELO", start) || strings.HasPrefix("MAIL", start)
+	return slices.ContainsFunc([]string{"EHLO", "HELO", "MAIL"}, func(verb string) bool { return strings.HasPrefix(verb, start) })
 }
 
 func (d *smtpDecoder) readClient(c *cursor) bool {

@@ -63,6 +63,9 @@ func riskOfLock(lock string, l sqlLexer) sqlRisk {
 
 // riskOfQuery chooses the statement that fails in a query with several: the first that may write, or else the first that can fail.
 func (s *sqlSession) riskOfQuery(query string) (chosen sqlRisk) {
+	if s.dialect.isMySQL && !s.isInTransaction { // EF Core begins a single write with this statement, which then changes nothing
+		query = strings.TrimPrefix(query, "SET AUTOCOMMIT = 1;")
+	}
 	l := s.lexer(query)
 	offset := 0
 	for l.nextStatement() {

@@ -13,6 +13,10 @@ const (
 	sqlWord    = 'w'
 	sqlQuoted  = 'q' // an identifier
 	sqlLiteral = 'l' // has no text, so that it cannot reach a name
+
+	// sqlDoubleQuoted is a string in MySQL, but an identifier with ANSI_QUOTES, which no packet reveals. So it counts as a name only where
+	// no string can stand.
+	sqlDoubleQuoted = 'd'
 )
 
 type sqlToken struct {
@@ -33,7 +37,9 @@ func (t sqlToken) is(keywords ...string) bool {
 	return false
 }
 
-func (t sqlToken) isIdentifier() bool { return t.kind == sqlWord || t.kind == sqlQuoted }
+func (t sqlToken) isIdentifier() bool {
+	return t.kind == sqlWord || t.kind == sqlQuoted || t.kind == sqlDoubleQuoted
+}
 
 // sqlLexer splits a query into tokens, without its comments.
 type sqlLexer struct {
@@ -114,8 +120,10 @@ func (l *sqlLexer) scan() sqlToken {
 		return sqlToken{kind: sqlEnd}
 	}
 	switch first := l.rest[0]; {
-	case first == '\'', first == '"' && l.isMySQL:
+	case first == '\'':
 		l.scanQuoted(l.hasBackslashEscapes)
+	case first == '"' && l.isMySQL:
+		return sqlToken{kind: sqlDoubleQuoted, text: l.scanQuoted(l.hasBackslashEscapes)}
 	case first == '"', first == '`':
 		return sqlToken{kind: sqlQuoted, text: l.scanQuoted(false)}
 	case !l.isMySQL && (strings.HasPrefix(l.rest, "E'") || strings.HasPrefix(l.rest, "e'")):

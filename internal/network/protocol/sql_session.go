@@ -70,10 +70,13 @@ func (s statement) preparation() statement {
 	return statement{name: "PREPARE " + s.name, sent: "PREPARE " + s.unmasked(), text: s.text, effect: setsUp}
 }
 
-// transaction names a commit after the last statement that wrote. It ignores responses, so that no name depends on their timing.
+// transaction names a commit after the last statement that wrote.
 type transaction struct {
 	lastWrite statement
 }
+
+// forgetWrites follows a response which shows that no transaction is open, if the client has sent nothing since its request.
+func (t *transaction) forgetWrites() { t.lastWrite = statement{} }
 
 func (t *transaction) run(s statement) statement {
 	switch {

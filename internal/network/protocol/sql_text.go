@@ -39,7 +39,7 @@ func textOf(l sqlLexer) string {
 func spell(token sqlToken, source string) string {
 	isParameter := source[0] == '$' && consistsOf(source[1:], "0123456789")
 	switch {
-	case token.kind == sqlLiteral && !isParameter, token.is("TRUE", "FALSE"):
+	case token.kind == sqlLiteral && !isParameter, token.kind == sqlDoubleQuoted, token.is("TRUE", "FALSE"):
 		return "?"
 	case token.kind == sqlQuoted: // a program may have put a value into the wrong quotes
 		return source[:1] + maskIdentifier(token.text) + source[:1]

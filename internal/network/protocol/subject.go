@@ -30,6 +30,9 @@ func maskSubject(subject string) string {
 
 // isEvent reports whether a part belongs to the program even after a word for a person, as in "user.created".
 func isEvent(part string) bool {
+	if part == strings.ToUpper(part) {
+		part = strings.ToLower(part)
+	}
 	stem, isPast := strings.CutSuffix(part, "ed")
 	return isRoute(part) || isPast && len(stem) > 2 && (isRoute(stem) || isRoute(stem+"e"))
 }
