@@ -105,6 +105,9 @@ func sendHTTPError(c *conn, q *request, status int) error {
 	if q.Line.Method != http.MethodHead {
 		response = append(response, body...)
 	}
+	if frames := c.tracker.statusAfterUpgrade(status); frames != nil {
+		response = frames
+	}
 	_ = c.client.SetWriteDeadline(time.Now().Add(answerTimeout)) // a failure shows in Write
 	_, err := c.client.Write(response)
 	_ = c.client.CloseWrite()
