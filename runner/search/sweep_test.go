@@ -83,6 +83,17 @@ func TestSweepFollowsTheSurveyOnItsCluster(t *testing.T) {
 	}
 }
 
+func TestSweepTriesEachStepWithoutADecoder(t *testing.T) {
+	c := shop()
+	step := profile.Request{From: "worker", To: "mail", Name: "later exchange", Protocol: profile.TCP, Count: 90}
+	c.usual.Requests = append(c.usual.Requests, step)
+	order := &c.survey.Operations[1]
+	order.Requests = append(order.Requests, profile.CausedRequest{From: step.From, To: step.To, Name: step.Name, Times: 7})
+	if got := c.run(t, shopConfig(t, 1), 5).swept(t); !slices.Contains(got, "order: later exchange #7: drop_acks") {
+		t.Errorf("the sweep lacks the last step: %q", got)
+	}
+}
+
 func TestSmallApplicationGetsEachCheapOutcomeWithAnySeed(t *testing.T) {
 	first := shop().run(t, shopConfig(t, 1), 5).swept(t)
 	for _, want := range []string{

@@ -15,6 +15,8 @@ import (
 const (
 	// maxOccurrences is how many of the equal requests of one operation are hit.
 	maxOccurrences = 3
+	// maxExchanges replaces it without a decoder, where the equal names stand for different steps.
+	maxExchanges = 32
 	// roundOverhead is the time of a round besides its operations.
 	roundOverhead = 50 * time.Millisecond
 )
@@ -66,9 +68,13 @@ func occurrences(r profile.Request, survey *profile.Survey) (all []sweepTry) {
 		anyOne := profile.Operation{Name: schedule.AnyOperation, WorkMS: time.Second.Milliseconds()}
 		return []sweepTry{{operation: anyOne, nth: 1, isSecondary: true}}
 	}
+	limit := maxOccurrences
+	if r.Protocol == profile.TCP {
+		limit = maxExchanges
+	}
 	for _, o := range survey.Operations {
 		i := slices.IndexFunc(o.Requests, isIt)
-		for nth := 1; i >= 0 && nth <= min(o.Requests[i].Times, maxOccurrences); nth++ {
+		for nth := 1; i >= 0 && nth <= min(o.Requests[i].Times, limit); nth++ {
 			all = append(all, sweepTry{operation: o, nth: nth})
 		}
 	}
