@@ -34,7 +34,7 @@ test test-unit test-smoke: NEEDS += ip pgrep python3 curl mke2fs
 test-race-core: NEEDS += ip pgrep python3 curl mke2fs gcc
 test-e2e test-integration test-race test-sweeps compat: NEEDS += \
 	nft sshd sudo ip pgrep gcc python3 python3-venv python3-psycopg2 python3-psycopg python3-pytest python3-redis strace mke2fs \
-	shellcheck nodejs npm elvish fish zsh initdb mariadbd etcd redis-server nats-server rabbitmq-server curl prometheus systemd-analyze chromium newuidmap \
+	shellcheck nodejs npm elvish fish zsh initdb pgbouncer mariadbd etcd redis-server nats-server rabbitmq-server curl prometheus systemd-analyze chromium newuidmap \
 	$(call missing_packages,grpc)
 
 # The campaigns of test-smoke mostly wait, so they run beside the unit tests.

@@ -99,7 +99,7 @@ func mysqlDialect() dialect {
 			WHERE transactions <> 'YES' AND table_type = 'BASE TABLE' AND table_schema` + mysqlOwn,
 		writes: mysqlWrites,
 		size:   "SELECT sum(data_length + index_length) FROM information_schema.tables WHERE table_schema" + mysqlOwn,
-		sessions: `SELECT count(*) FROM information_schema.processlist
+		sessions: `SELECT count(*), count(nullif(command, 'Sleep')) FROM information_schema.processlist
 			WHERE id <> connection_id() AND command <> 'Daemon' AND user <> 'system user'`,
 		// MySQL shows no counter for a table that has never had a row.
 		sequences: `SELECT ` + mysqlQuoted + `, concat('SET lock_wait_timeout = 0; ', CASE t.table_type

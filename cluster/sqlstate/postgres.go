@@ -84,7 +84,7 @@ func postgresDialect() dialect {
 		schema:    []string{postgresSchema()},
 		writes:    postgresWrites,
 		size:      "SELECT pg_database_size(current_database())",
-		sessions: `SELECT count(*) FROM pg_stat_activity
+		sessions: `SELECT count(*), count(*) FILTER (WHERE state <> 'idle' OR pid IN (SELECT pid FROM pg_locks)) FROM pg_stat_activity
 			WHERE backend_type = 'client backend' AND application_name <> 'chaosctl'`,
 		sequences: postgresRelations + `SELECT current_database() || '.' || id,
 			format('SET lock_timeout = 50; SELECT count(nextval(%s)) FROM generate_series(1, {gap})', id) FROM r WHERE relkind = 'S'`,

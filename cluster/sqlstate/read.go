@@ -33,7 +33,7 @@ type dialect struct {
 	// schema gives the database, the kind, the table, the name and the definition.
 	schema   []string
 	size     string // in bytes
-	sessions string // the number of other clients
+	sessions string // the number of other clients, and of the busy ones among them
 	writes   string // the names and values of counters that only writes change
 	// sequences gives the name of each sequence, and a statement that makes it skip {gap} values.
 	sequences string
@@ -258,19 +258,20 @@ func (s session) objectOf(row [][]byte) Object {
 	return Object{Node: s.node, Database: string(row[0]), Kind: string(row[1]), Table: string(row[2]), Name: string(row[3])}
 }
 
-// CountSessions returns the number of other clients of some servers.
-func CountSessions(ctx context.Context, servers []Server) (sum int, err error) {
+// CountSessions returns the number of other clients of some servers. A busy one runs a statement, or holds a lock of PostgreSQL.
+func CountSessions(ctx context.Context, servers []Server) (all, busy int, err error) {
 	for _, server := range servers {
 		err := withSession(ctx, server, "", func(s session) error {
 			numbers, err := s.numbers(ctx, s.sessions)
 			if err == nil {
-				sum += numbers[0]
+				all += numbers[0]
+				busy += numbers[1]
 			}
 			return err
 		})
 		if err != nil {
-			return sum, err
+			return all, busy, err
 		}
 	}
-	return sum, nil
+	return all, busy, nil
 }

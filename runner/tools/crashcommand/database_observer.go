@@ -26,15 +26,15 @@ func (r request) changesSchema() bool {
 	return r.mayWrite && !slices.Contains([]string{"SELECT", "INSERT", "UPDATE", "DELETE", "REPLACE", "MERGE", "COPY", "LOCK", "COMMIT", "BEGIN"}, verb)
 }
 
-// requestLog is the proxy.Observer of one run. It follows the requests to the databases, and finds that of a point among them.
+// requestLog is the proxy.Observer of one run. It follows the requests to databases and poolers, and finds that of a point among them.
 //
 // The text of a request does not always show a write. "SELECT * FROM due" pays someone if due is a view that calls a function. So in the
 // first run, each response waits until the servers have said whether anything was written since the last one. If so, all requests in
 // flight count as writes. That may be too many, but a further crash point costs only time.
 type requestLog struct {
-	links  map[proxy.Link]bool
-	wanted Address // zero for an undisturbed run
-	found  atomic.Pointer[protocol.Request]
+	databases []int   // nodes
+	wanted    Address // zero for an undisturbed run
+	found     atomic.Pointer[protocol.Request]
 
 	// These may be nil:
 	hasWritten     func() bool         // since its last call
@@ -46,6 +46,7 @@ type requestLog struct {
 	counts      map[string]int
 	inFlight    map[requestID]sentRequest
 	sources     map[string]bool // see protocol.Request
+	pooled      map[int]bool    // the connections that have carried SQL to another node than a database
 	isMigrating bool
 	hasMigrated bool
 	isOpaque    bool // a connection has no names, as with TLS
@@ -62,16 +63,20 @@ type sentRequest struct {
 
 // Request implements proxy.Observer.
 func (l *requestLog) Request(link proxy.Link, connection int, q *protocol.Request) {
-	if !l.links[link] {
-		return
-	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	isSQL := q.Protocol == protocol.PostgreSQL || q.Protocol == protocol.MySQL
+	if !slices.Contains(l.databases, link.To) {
+		if !isSQL && !l.pooled[connection] {
+			return
+		}
+		l.pooled[connection] = true
+	}
 	if l.hasMigrated && l.afterMigration != nil {
 		l.afterMigration()
 	}
 	l.hasMigrated = false
-	l.isOpaque = l.isOpaque || q.Protocol != protocol.PostgreSQL && q.Protocol != protocol.MySQL
+	l.isOpaque = l.isOpaque || !isSQL
 	l.isFull = len(l.requests) == maxCalls
 	if l.isFull || q.Cancels != "" && q.Protocol == protocol.PostgreSQL { // that gets no response
 		return

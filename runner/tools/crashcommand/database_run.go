@@ -35,7 +35,8 @@ func (d *databaseSweep) rewind(ctx context.Context) error {
 
 func (d *databaseSweep) newLog() *requestLog {
 	return &requestLog{
-		links: d.space.gateway.links(), counts: map[string]int{}, inFlight: map[requestID]sentRequest{}, sources: map[string]bool{},
+		databases: d.space.gateway.databases(), counts: map[string]int{}, inFlight: map[requestID]sentRequest{},
+		sources: map[string]bool{}, pooled: map[int]bool{},
 	}
 }
 
@@ -66,13 +67,13 @@ func (d *databaseSweep) runCommand(ctx context.Context, p Point, log *requestLog
 	var rule *proxy.ActiveRule
 	var before int // sessions
 	if p.Fault != "" {
-		before, _ = sqlstate.CountSessions(ctx, servers) // the read of the state reports a failure
+		before, _ = d.countSessions(ctx) // the read of the state reports a failure
 	}
 	canceler := sqlstate.Canceler{Servers: servers, OnCancel: x.announceHit}
 	if p.IsCancel {
 		log.aroundWanted = func() func() { return canceler.Begin(ctx) }
 	} else if p.Fault != "" {
-		rule = passage.proxy.Apply(ruleOf(p, log, x))
+		rule = passage.proxy.Apply(d.ruleOf(p, log, x))
 		running, ended := context.WithCancel(ctx)
 		defer ended()
 		if p.Fault != kill {
@@ -87,7 +88,7 @@ func (d *databaseSweep) runCommand(ctx context.Context, p Point, log *requestLog
 	}
 	if p.Fault != "" {
 		x.isHit = canceler.HasCanceled || rule != nil && rule.Result().Count > 0
-		awaitEndOfSessions(ctx, servers, before)
+		d.awaitEndOfSessions(ctx, before)
 	}
 	r := &databaseRun{execution: x, log: log, hasReached: passage.wasUsed.Load()}
 	if r.state, err = sqlstate.Read(ctx, servers); err != nil {
@@ -99,9 +100,9 @@ func (d *databaseSweep) runCommand(ctx context.Context, p Point, log *requestLog
 }
 
 // ruleOf hits the one request that the log finds. A kill ends all processes before they can notice the lost connection.
-func ruleOf(p Point, log *requestLog, x *execution) proxy.Rule {
+func (d *databaseSweep) ruleOf(p Point, log *requestLog, x *execution) proxy.Rule {
 	rule := proxy.Rule{
-		Links: log.links, Request: "*", Count: 1, Outcome: proxy.RequestLost,
+		Links: d.space.gateway.links(), Request: "*", Count: 1, Outcome: proxy.RequestLost,
 		Selects: func(q *protocol.Request) bool { return q == log.found.Load() },
 	}
 	switch {
@@ -117,13 +118,22 @@ func ruleOf(p Point, log *requestLog, x *execution) proxy.Rule {
 	return rule
 }
 
+// countSessions leaves out the idle ones if the command uses a pooler, which keeps those for its next client.
+func (d *databaseSweep) countSessions(ctx context.Context) (int, error) {
+	all, busy, err := sqlstate.CountSessions(ctx, d.task.Cluster.Servers)
+	if len(d.once.log.pooled) > 0 {
+		return busy, err
+	}
+	return all, err
+}
+
 // awaitEndOfSessions keeps the next run from meeting the locks of the last one. It gives up if other nodes have opened sessions meanwhile.
-func awaitEndOfSessions(ctx context.Context, servers []sqlstate.Server, before int) {
+func (d *databaseSweep) awaitEndOfSessions(ctx context.Context, before int) {
 	const interval = 5 * time.Millisecond
 	ctx, cancel := context.WithTimeout(ctx, sessionPatience)
 	defer cancel()
 	_ = cluster.Await(ctx, interval, func(ctx context.Context) error {
-		now, err := sqlstate.CountSessions(ctx, servers)
+		now, err := d.countSessions(ctx)
 		if err == nil && now > before {
 			return fmt.Errorf("%d sessions are left", now)
 		}

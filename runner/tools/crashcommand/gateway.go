@@ -9,7 +9,9 @@ import (
 	"time"
 
 	"chaosctl/cluster/hook/confine"
+	"chaosctl/cluster/sqlstate"
 	"chaosctl/faults/proxy"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/internal/stdlib/wait"
 	"chaosctl/runner/tools/up"
 )
@@ -74,11 +76,16 @@ func (g *gateway) Route(to confine.Destination) (serve func(*net.TCPConn), isKno
 	}, true
 }
 
-// links returns those to the databases.
+// links returns those to all nodes, because a pooler such as PgBouncer may stand before a database.
 func (g *gateway) links() map[proxy.Link]bool {
 	links := map[proxy.Link]bool{}
-	for _, s := range g.cluster.Servers {
-		links[proxy.Link{From: commandNode, To: s.Node}] = true
+	for node := range g.cluster.Addresses {
+		links[proxy.Link{From: commandNode, To: node}] = true
 	}
 	return links
+}
+
+// databases returns the nodes whose data is compared.
+func (g *gateway) databases() []int {
+	return each.Map(g.cluster.Servers, func(s sqlstate.Server) int { return s.Node })
 }

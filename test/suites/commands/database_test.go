@@ -112,6 +112,10 @@ func TestVerdictsOnADatabase(t *testing.T) {
 				sh(psql+"-c 'TABLE t' || "+psql+"-c 'CREATE TABLE t ()' -c 'ALTER ROLE postgres IN DATABASE postgres SET work_mem = 999'"),
 			fail, "configuration of postgres is missing",
 		},
+		{
+			"through PgBouncer", "--system pooled.yaml --fault kill --fail-fast -- " + psql + "-h localhost -p 6432 -c " + raise + " -c " + raise,
+			fail, "wrong data: accounts",
+		},
 		{"no change", onPostgres + "-- " + psql + "-c 'DELETE FROM letters'", inconclusive, "changes nothing in the database"},
 		{"no commit", onPostgres + "-- true", inconclusive, "has not connected to the cluster"},
 		{"fault for files", onPostgres + "--fault power_cut -- true", usage, "kill, lost_connection, server_error"},
