@@ -2,11 +2,14 @@ package describe
 
 import (
 	"cmp"
+	"os"
 	"slices"
+	"strings"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/sqlstate"
 	"chaosctl/cluster/systems/database"
+	"chaosctl/describe/internal/expand"
 	"chaosctl/internal/linux/userenv"
 )
 
@@ -21,9 +24,8 @@ func (p suiteProvider) SQLServers(nodes []cluster.NodeConfig) (servers []sqlstat
 			continue
 		}
 		v := p.variables(n)
-		env, _ := p.launcher.environment(v) // the start of the node reports a mistake
 		engine := engineOf(section.system, softwareOf(p.launcher, section, v))
-		server := administrator(engine, slices.Concat(section.container.Env, env))
+		server := administrator(engine, p.launcher.imageVariables(section, v))
 		if server.Engine != "" {
 			server.Node = i
 			server.Role = t.roles.Of(i).Name
@@ -44,19 +46,45 @@ func engineOf(system string, s software) sqlstate.Engine {
 	return ""
 }
 
+// imageVariables returns a lookup of a node's variables. As in the official images, NAME_FILE may name a file with the value of NAME.
+func (l *launcher) imageVariables(n *Node, v expand.Variables) func(name string) string {
+	own, _ := l.environment(v) // the start of the node reports a mistake
+	env := userenv.Environment(slices.Concat(n.container.Env, own))
+	return func(name string) string {
+		path := env.Get(name + "_FILE")
+		if env.Get(name) != "" || path == "" {
+			return env.Get(name)
+		}
+		value, _ := l.readFile(n, v, path) // without it, the login fails
+		return strings.TrimRight(string(value), "\n")
+	}
+}
+
+// readFile takes a path as a node sees it.
+func (l *launcher) readFile(n *Node, v expand.Variables, path string) ([]byte, error) {
+	if !l.topology.hasImage(v.Node) {
+		return os.ReadFile(within(v.Dir, path))
+	}
+	task, err := l.containerTask(n, v)
+	if err != nil {
+		return nil, err
+	}
+	return task.ReadFile(path)
+}
+
 // administrator takes the account from the variables that the official images and the clients read.
-func administrator(engine sqlstate.Engine, env userenv.Environment) sqlstate.Server {
+func administrator(engine sqlstate.Engine, get func(name string) string) sqlstate.Server {
 	server := sqlstate.Server{Engine: engine}
 	if engine == sqlstate.PostgreSQL {
-		server.User = cmp.Or(env.Get("POSTGRES_USER"), env.Get("PGUSER"), database.Superuser)
-		server.Password = cmp.Or(env.Get("POSTGRES_PASSWORD"), env.Get("PGPASSWORD"))
+		server.User = cmp.Or(get("POSTGRES_USER"), get("PGUSER"), database.Superuser)
+		server.Password = cmp.Or(get("POSTGRES_PASSWORD"), get("PGPASSWORD"))
 		return server
 	}
 	server.User = "root"
-	server.Password = cmp.Or(env.Get("MARIADB_ROOT_PASSWORD"), env.Get("MYSQL_ROOT_PASSWORD"), env.Get("MYSQL_PWD"))
-	if user := cmp.Or(env.Get("MARIADB_USER"), env.Get("MYSQL_USER")); user != "" && server.Password == "" {
+	server.Password = cmp.Or(get("MARIADB_ROOT_PASSWORD"), get("MYSQL_ROOT_PASSWORD"), get("MYSQL_PWD"))
+	if user := cmp.Or(get("MARIADB_USER"), get("MYSQL_USER")); user != "" && server.Password == "" {
 		server.User = user // the password of root may be random
-		server.Password = cmp.Or(env.Get("MARIADB_PASSWORD"), env.Get("MYSQL_PASSWORD"))
+		server.Password = cmp.Or(get("MARIADB_PASSWORD"), get("MYSQL_PASSWORD"))
 	}
 	return server
 }
