@@ -29,7 +29,7 @@ def test_deposit_counts_once(chaos, statement):
         db.execute("DROP TABLE IF EXISTS deposits")
         db.execute("CREATE TABLE deposits (id text PRIMARY KEY, cents int)")
 
-    with chaos.fault('drop_acks(node=db, request="COMMIT*", count=1)'):
+    with chaos.fault('drop_acks(node=db, request="COMMIT after *", count=1)'):
         deposit(statement)
 
     with connect() as db:
