@@ -49,6 +49,9 @@ type conn struct {
 	lastLogged *Logged
 	unended    []*Logged
 	lastChange *Logged
+
+	transcripts    []*transcript // that await their responses
+	hasTranscripts atomic.Bool   // it has ever had one; other connections need no lock for that
 }
 
 func (c *conn) relay(ctx context.Context) {

@@ -123,6 +123,7 @@ func (c *conn) logRequest(q *request) {
 	}
 	q.logged = l
 	c.lastLogged = l
+	c.beginTranscript(q)
 	c.proxy.addToLog(l)
 }
 
@@ -134,6 +135,7 @@ func (c *conn) addPart(data []byte) {
 		return
 	}
 	c.lastLogged.addTrace(data)
+	c.transcribeRequest(data)
 	for _, key := range opkey.Find(data, maxLoggedKeys) {
 		c.lastLogged.Keys = withKey(c.lastLogged.Keys, key)
 	}

@@ -47,6 +47,9 @@ type Proxy struct {
 	log       []*Logged
 	sources   map[string]bool // see TakeSources
 
+	isTranscribed func(Link) bool // nil for none
+	transcripts   []*transcript
+
 	// See IdentifyCallers:
 	identified int
 	identify   func(*net.TCPConn) int

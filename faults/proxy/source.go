@@ -146,9 +146,11 @@ func (r *responseReader) read(buffer []byte) chunk {
 func (r *responseReader) decode(raw chunk) chunk {
 	r.pending = nil
 	if raw.end != nil {
+		r.conn.transcribeResponses(raw)
 		return raw
 	}
 	next := r.conn.tracker.fromServer(raw.data)
+	r.conn.transcribeResponses(next)
 	r.conn.tracker.settleHits(next.settled)
 	for _, part := range next.parts {
 		if observer := r.conn.proxy.Observer; observer != nil && part.IsComplete {
