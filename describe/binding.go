@@ -80,7 +80,7 @@ func (b bindings) of(node int) (system.Binding, error) {
 	}
 	binding := system.Binding{
 		Port: n.Port, OtherPorts: slices.Sorted(maps.Values(n.Ports)), HasNoPort: n.hasNoPort,
-		Socket: n.privacy.socket, TLS: n.privacy.tls, KeyedOffsets: n.privacy.keyedOffsets,
+		Socket: n.privacy.socket, OtherSockets: n.privacy.otherSockets, TLS: n.privacy.tls, KeyedOffsets: n.privacy.keyedOffsets,
 	}
 	if slices.ContainsFunc(b.requests.all, b.mayUseLocalhost) {
 		binding.LocalhostPorts = append([]int{n.Port}, binding.OtherPorts...) // tools such as redis-cli connect there by default

@@ -28,6 +28,7 @@ const (
 	mySQLSystem    = "mysql"
 	rabbitMQSystem = "rabbitmq"
 	natsSystem     = "nats"
+	smtpSystem     = "smtp"
 )
 
 // unprivilegedID runs the servers that refuse to run as root.
@@ -36,6 +37,7 @@ const unprivilegedID = "65534"
 // privacy says how an installed server keeps other users out if it shares the host. See system.Binding.
 type privacy struct {
 	socket       string
+	otherSockets map[int]string
 	tls          system.TLSMode
 	keyedOffsets []int
 	conflict     string // a setting that rules this out
@@ -62,8 +64,10 @@ func (r *role) completeSystem(d *Definition, m *mistakes, path string) {
 		preset, r.missing = rabbitMQNode(r.Settings)
 	case natsSystem:
 		preset, r.missing = natsNode(r.Settings)
+	case smtpSystem:
+		preset, r.missing = mailNode(r.Ports)
 	default:
-		m.add(path+".system", "%q must be postgres, mariadb, mysql, redis, rabbitmq or nats: start any other server with command or image", r.System)
+		m.add(path+".system", "%q must be postgres, mariadb, mysql, redis, rabbitmq, nats or smtp: start any other server with command or image", r.System)
 		preset = Node{Command: "false", Port: defaultPort} // without further mistakes
 	}
 	if !m.has(path + ".port") {

@@ -96,7 +96,7 @@ func present(all ...*request.Request) []*request.Request {
 
 // compileRequests gives each request of a description its place.
 func compileRequests(d *Definition) *requests {
-	c := &requestCompiler{defaults: request.Defaults{TLS: d.TLS != nil, Headers: d.Headers, LinkValues: map[string]bool{}}}
+	c := &requestCompiler{roles: d.Roles, defaults: request.Defaults{TLS: d.TLS != nil, Headers: d.Headers, LinkValues: map[string]bool{}}}
 	queue := cmp.Or(d.Queue, &logSection{})
 	watch := cmp.Or(d.Watch, &watchSection{})
 	lock := cmp.Or(d.Lock, &lockSection{})
@@ -182,6 +182,7 @@ func (r *requests) methods() (names []string) {
 
 // requestCompiler remembers what it has compiled, so that no request escapes the checks.
 type requestCompiler struct {
+	roles    map[string]*role
 	defaults request.Defaults
 	compiled []*request.Request
 }
@@ -190,7 +191,7 @@ func (c *requestCompiler) one(place request.Place, path string, o *Operation) *r
 	if o == nil {
 		return nil
 	}
-	r := request.Compile(place, path, request.Spec(*o), c.defaults)
+	r := request.Compile(place, path, request.Spec(aimAtMailbox(c.roles, *o)), c.defaults)
 	c.defaults.LinkValues[r.LinkValue()] = true
 	c.compiled = append(c.compiled, r)
 	return r

@@ -80,6 +80,7 @@ func completeRoles(d *Definition, m *mistakes) {
 			m.add("roles."+name, "all roles together may have %d nodes: lower a count", maxRoleNodes)
 			continue
 		}
+		r.completeMail(m, "roles."+name)
 		r.completeExternal(m, name)
 		r.completeSystem(d, m, "roles."+name)
 		if r.HoldsData == nil && (r.hasNoPort || r.Optional) { // no other node could rely on its data

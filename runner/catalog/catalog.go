@@ -17,6 +17,7 @@ import (
 	"chaosctl/cluster/systems/aimemory"
 	"chaosctl/cluster/systems/etcd"
 	"chaosctl/cluster/systems/examplestore"
+	"chaosctl/cluster/systems/mailserver"
 	"chaosctl/cluster/systems/nats"
 	postgres "chaosctl/cluster/systems/postgres/adapter"
 	"chaosctl/cluster/systems/redis"
@@ -55,7 +56,7 @@ func Builtin() runner.Registry {
 		Checkers: check.All(),
 		Labs:     []lab.Kind{sandboxlab.Kind()},
 		Mix:      mix(),
-		Programs: []cluster.Program{sandboxlab.ProbeProgram(), examplestore.Program()},
+		Programs: []cluster.Program{sandboxlab.ProbeProgram(), examplestore.Program(), mailserver.Program()},
 	}
 	for _, w := range workload.All() {
 		r.Workloads = append(r.Workloads, w.Kind())
