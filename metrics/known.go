@@ -41,7 +41,7 @@ func (k KnownFailure) matches(r Record, s Symptom, entries []KnownFailure) bool 
 	if k.Request != "" { // the function of a crash links it to the candidate that has crashed there before
 		return s.Request != "" || s.Signature.HasFrame() || haveAllEntries(s, entries)
 	}
-	if s.Message != "" || slices.Contains(k.Faults, noFault) {
+	if s.hasSpecificSignature() || slices.Contains(k.Faults, noFault) {
 		return true
 	}
 	named := SuspectedKnown(entries, r, s)
@@ -49,6 +49,9 @@ func (k KnownFailure) matches(r Record, s Symptom, entries []KnownFailure) bool 
 		return !slices.ContainsFunc(named, func(other KnownFailure) bool { return other.namesFault(w, r.Roles) })
 	})
 }
+
+// hasSpecificSignature reports whether a signature alone identifies a bug, because it has a message of the service or a route.
+func (s Symptom) hasSpecificSignature() bool { return s.Message != "" || s.Checker == DuplicatesCheck }
 
 // haveAllEntries reports whether a fault has met each failed operation of a symptom, and only at requests that have entries. That
 // needs no trial. If no request was seen to be interrupted, as when the server was down, all candidates need an entry.
@@ -113,7 +116,7 @@ func (k KnownFailure) mayMatch(r Record, s Symptom) bool {
 	case k.Role != "" && !slices.ContainsFunc(suspects, func(w history.FaultWindow) bool { return k.namesRole(w, r.Roles) }):
 		return false
 	case len(k.Faults) == 0:
-		return s.Message != ""
+		return s.hasSpecificSignature()
 	case slices.Contains(k.Faults, noFault):
 		return k.namesEffects(r, s)
 	case len(suspects) == 0:

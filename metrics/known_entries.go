@@ -34,6 +34,10 @@ func proposalsFor(r Record, s Symptom) (all []proposal) {
 	for _, w := range suspectsOf(r, s) {
 		own.roles = withNew(own.roles, rolesHitBy(w, r.Roles)...)
 	}
+	if s.Checker == DuplicatesCheck {
+		own.Scope = Scope{}
+		return []proposal{own}
+	}
 	if s.Request != "" {
 		return []proposal{own.atRequest(r, s)}
 	}
@@ -194,7 +198,8 @@ func (all proposals) needed() (kept []proposal) {
 func (all proposals) addTo(failures []Failure) {
 	for _, p := range all.needed() {
 		i := slices.IndexFunc(failures, func(f Failure) bool {
-			return !f.Known && f.ID().Is(p.of, failure.Overlapping) && (f.Request == "") == (p.Request == "")
+			isTracedAlike := (f.Request == "") == (p.Request == "") || f.Checker == DuplicatesCheck
+			return !f.Known && f.ID().Is(p.of, failure.Overlapping) && isTracedAlike
 		})
 		if i >= 0 && len(failures[i].Entries) < MaxKeys {
 			p.Note = failures[i].Title

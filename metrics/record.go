@@ -211,7 +211,7 @@ func NewRecordWithoutHistograms(info history.CycleInfo, h *history.History, verd
 	r.countWrites(h)
 	r.Liveness = livenessOf(h)
 	r.WithoutFault = errorsWithoutFault(x)
-	r.Notes = limitsOf(x)
+	r.Notes = append(limitsOf(x), listedRepeats(h)...)
 	r.UnexpectedResponses = unexpectedResponses(h)
 	r.Database = databaseComparisonOf(h, info.Cycle)
 	if h.HasRows() {

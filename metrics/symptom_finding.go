@@ -109,6 +109,8 @@ func explains(cause, s Symptom, deciding []Finding) bool {
 		return isCrash(cause)
 	case s.Checker == AllOrNothingCheck: // the invariant names the same damage in the words of its owner
 		return cause.isOfInvariant()
+	case s.Checker == DuplicatesCheck:
+		return cause.isOfInvariant() || cause.Checker == AllOrNothingCheck
 	case mayFollowLoss(s):
 		return cause.Signature == dataLoss || isOfSameKeys
 	case f.Guarantee == "watch": // one wrong event also breaks the later rules: it takes the place of another one, for example

@@ -92,6 +92,9 @@ func failedTasks(m *model.Model, s Symptom) (_ []model.Task, areKnown bool) {
 	if v, isInvariant := invariantOf(m, s); isInvariant {
 		return model.FailedTasks(m, v)
 	}
+	if d := m.Providers.Duplicate(); s.Checker == DuplicatesCheck && d != nil && d.Key != "" {
+		return m.Tasks([]string{d.Key}), true
+	}
 	if s.Loss == nil {
 		return nil, false
 	}

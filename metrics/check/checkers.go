@@ -48,6 +48,7 @@ func builtins() []Checker {
 		assertionsChecker(),
 		wrongResponsesChecker(),
 		allOrNothingChecker(),
+		duplicatesChecker(),
 		recoveryTimeChecker(),
 		growthChecker(),
 		readYourWritesChecker(),

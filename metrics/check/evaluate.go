@@ -29,6 +29,9 @@ func EvaluateWith(checkers []Checker, h *history.History) (metrics.Verdict, []me
 	if d := h.Database; d != nil && (d.IsGuaranteed || d.IsJudged) {
 		names = append(names, e.builtins[position(All(), allOrNothingCheck)].Name)
 	}
+	if h.Providers != nil {
+		names = append(names, e.builtins[position(All(), duplicatesCheck)].Name)
+	}
 	for _, name := range h.Checkers {
 		isInvariant := slices.ContainsFunc(h.Invariants, func(v history.Invariant) bool { return v.Name == name })
 		hasGivenWay := isInvariant && slices.Contains(names, builtinPrefix+name)

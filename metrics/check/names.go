@@ -17,7 +17,7 @@ const builtinPrefix = "builtin_"
 func Names(checkers []Checker, family string) []string {
 	var names []string
 	for _, c := range givingWay(checkers, nil) {
-		isOptional := c.builtin == assertionsCheck || c.builtin == wrongResponsesCheck || c.builtin == allOrNothingCheck
+		isOptional := slices.Contains([]string{assertionsCheck, wrongResponsesCheck, allOrNothingCheck, duplicatesCheck}, c.builtin)
 		if c.judges(cmp.Or(family, history.Rows)) && !isOptional && !slices.Contains(names, c.Name) {
 			names = append(names, c.Name)
 		}

@@ -170,6 +170,11 @@ func (w FaultWindow) Label() string {
 // IsHealed reports whether healing was confirmed.
 func (w FaultWindow) IsHealed() bool { return w.Healed != Never }
 
+// Meets reports whether the fault has acted at some time of [from, to].
+func (w FaultWindow) Meets(from, to time.Duration) bool {
+	return w.InjectStarted != Never && w.InjectStarted <= to && from <= max(w.InjectStarted, w.ActiveFrom, w.Healed)
+}
+
 // HasInterval reports whether the start and the end of the fault's effect are known.
 func (w FaultWindow) HasInterval() bool {
 	return w.Effective && w.ActiveFrom != Never && w.HealStarted != Never

@@ -240,6 +240,8 @@ type History struct {
 	EarlierPeaks map[string][]ResourceUsage `json:"earlier_peaks,omitempty"`
 	// Database is set if the cycle has compared the changes of operations with undisturbed ones.
 	Database *Database `json:"database,omitempty"`
+	// Providers is set if an external role has accepted changes of operations.
+	Providers *Providers `json:"providers,omitempty"`
 }
 
 // HasRows reports whether the workload is of the family Rows.

@@ -138,6 +138,8 @@ func isRepeatedBy(mild, harsh metrics.Failure) bool {
 	switch {
 	case mild.Signature == "" || relation.Has(failure.OtherSignature):
 		return false
+	case mild.Checker == metrics.DuplicatesCheck:
+		return true
 	case needsNoFault && harsh.Request != "" && !relation.Has(failure.OtherOperation):
 		return true
 	case mild.Request != "" || harsh.Request != "": // one handler of errors usually covers a write and its commit

@@ -83,13 +83,16 @@ func (l *Load) beginner(name string) func(load.Call) load.Request {
 	return w.Begin
 }
 
-// beginExtra gives a further client one operation beyond the planned ones. If Workload.Operations lacks the name, that is any change.
-// The caller must release the client.
-func (l *Load) beginExtra(name string) (client int, r request) {
-	begin := l.probeBeginner()
+// extraBeginner is beginner, but always begins any change if Workload.Operations lacks the name.
+func (l *Load) extraBeginner(name string) func(load.Call) load.Request {
 	if slices.Contains(l.config.Workload.Operations, name) {
-		begin = l.beginner(name)
+		return l.beginner(name)
 	}
+	return l.probeBeginner()
+}
+
+// beginExtra gives a further client one operation beyond the planned ones. The caller must release the client.
+func (l *Load) beginExtra(begin func(load.Call) load.Request) (client int, r request) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	call := l.addCall(l.takeClient())
@@ -98,7 +101,14 @@ func (l *Load) beginExtra(name string) (client int, r request) {
 
 // SendOne lets a further client run one operation beyond the planned ones.
 func (l *Load) SendOne(ctx context.Context, name string) history.Operation {
-	client, r := l.beginExtra(name)
+	client, r := l.beginExtra(l.extraBeginner(name))
+	defer l.releaseClient(client)
+	return l.send(load.WithClient(ctx, client), r)
+}
+
+// SendLike is SendOne for a new operation with the random values of an earlier one.
+func (l *Load) SendLike(ctx context.Context, earlier history.Operation) history.Operation {
+	client, r := l.beginExtra(func(c load.Call) load.Request { return l.config.Workload.BeginAgain(earlier, c, false) })
 	defer l.releaseClient(client)
 	return l.send(load.WithClient(ctx, client), r)
 }
@@ -109,7 +119,7 @@ func (l *Load) SendTogether(ctx context.Context, clients int, name string) (long
 	results := make([]history.Operation, clients)
 	var running sync.WaitGroup
 	for i := range results {
-		client, r := l.beginExtra(name)
+		client, r := l.beginExtra(l.extraBeginner(name))
 		running.Go(func() { results[i] = l.send(load.WithClient(ctx, client), r) })
 	}
 	running.Wait()

@@ -20,12 +20,13 @@ type progress struct {
 // for a new acknowledgement, and not for the requests that the last one has left hanging.
 type chain struct {
 	scope
-	faults   *faultRunner
-	audit    *audit
-	work     *workChecker
-	guard    *restartGuard
-	survey   *surveyor
-	database *databaseObserver
+	faults    *faultRunner
+	audit     *audit
+	work      *workChecker
+	guard     *restartGuard
+	survey    *surveyor
+	database  *databaseObserver
+	providers *providerObserver
 
 	solo  soloRounds
 	began time.Time // when the first round began; the time of later waits for recovery counts too

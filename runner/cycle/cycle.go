@@ -38,6 +38,7 @@ type cycle struct {
 	warmer    *warmer
 	liveness  *livenessChecker
 	faults    *faultRunner
+	providers *providerObserver
 	chain     *chain
 	restarter *restarter
 	settler   *settler
@@ -81,9 +82,10 @@ func newCycle(p *plan, d *deployment, past *pastCycles) *cycle {
 		scope: s, load: c.load, audit: c.audit, work: c.work, requests: c.requests, isAttached: isAttached,
 		knowledge: &past.effects, cluster: &d.compared,
 	}
+	c.providers = &providerObserver{scope: s, load: c.load, audit: c.audit, requests: c.requests, database: database}
 	survey := &surveyor{plan: p, rec: rec, load: c.load, work: c.work, profile: c.profile, database: database}
 	c.chain = &chain{
-		scope: s, faults: c.faults, audit: c.audit, work: c.work, guard: c.guard, survey: survey, database: database,
+		scope: s, faults: c.faults, audit: c.audit, work: c.work, guard: c.guard, survey: survey, database: database, providers: c.providers,
 	}
 	c.restarter = &restarter{scope: s, observer: c.observer, cleanup: c.cleanup, past: past}
 	c.settler = &settler{
@@ -186,6 +188,7 @@ func (c *cycle) resumeNodes(ctx context.Context) {
 // prepareLoad learns how the service behaves without a fault.
 func (c *cycle) prepareLoad(ctx context.Context) error {
 	c.requests.begin(ctx)
+	c.providers.begin()
 	c.audit.begin(ctx)
 	if err := c.warmUp(ctx); err != nil {
 		return err
@@ -340,6 +343,7 @@ func (c *cycle) finalRead(ctx context.Context) error {
 	if err := c.audit.finish(ctx, c.liveness.endsInOutage()); err != nil {
 		return err
 	}
+	c.providers.finish(ctx, c.liveness.endsInOutage())
 	if err := c.rereader.run(ctx, c.settler.hasAgreed); err != nil {
 		return err
 	}

@@ -148,5 +148,5 @@ func (c *chain) isUndamaged(ctx context.Context, bursts *clients.Bursts) bool {
 	looking := c.audit.look(ctx)
 	isDone := c.work.awaitJudged(ctx)
 	looking.Wait()
-	return isDone && !c.audit.hasViolation()
+	return isDone && !c.audit.hasViolation() && c.providers.check(ctx)
 }

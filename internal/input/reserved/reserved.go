@@ -13,7 +13,7 @@ const (
 	Workloads Except = "operations drivers watch lock large-values"
 	Checkers  Except = "operations_accepted offset_conflicts earlier_keys version_regression version_divergence service_assertions wrong_responses " +
 		"watch_phantoms watch_repeats watch_agreement watch_order watch_progress watch_gaps lock_exclusion lock_renewal lock_tokens lock_expiry " +
-		"all_or_nothing"
+		"all_or_nothing provider_duplicates"
 )
 
 // Except reserves all names except those that it lists.

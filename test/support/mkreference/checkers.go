@@ -57,6 +57,7 @@ func checkerConditions() map[string]string {
 		"duplicate":           "always; for ids, `converges`",
 		"wrong_responses":     "always, if a request has [`always`](descriptions.md#check-a-response-and-save-its-values)",
 		"all_or_nothing":      "an SQL database, unless [`all_or_nothing`](half-done.md#accept-a-difference) is `false`",
+		"provider_duplicates": "always, if an external role [creates objects](providers.md#duplicates)",
 		"service_assertions":  "always, if the service has [assertions](assertions.md)",
 		"recovery_time":       "always, unless `--max-recovery` is 0",
 		"unexpected_messages": "any guarantee of a queue",

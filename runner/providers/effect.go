@@ -1,0 +1,165 @@
+package providers
+
+import (
+	"bufio"
+	"bytes"
+	"compress/gzip"
+	"crypto/sha256"
+	"encoding/json"
+	"io"
+	"net/http"
+	"regexp"
+	"strings"
+
+	"chaosctl/faults/proxy"
+	"chaosctl/internal/network/protocol"
+	"chaosctl/metrics/history"
+)
+
+// maxBody limits a body after its decompression.
+const maxBody = 1 << 20
+
+// Names decide where the responses cannot: a login and a search may each get a new id, as a charge does. These patterns match the
+// result of wordsOf for the last part of a route.
+var (
+	queryWords = anyWord(`search(es)?|query|queries|lookups?|look up|find|get|list|fetch|read|describe|status|check|validat\w+|verif\w+|` +
+		`calculat\w+|estimates?|quotes?|rates|previews?|scores?|evaluate|predict\w*|recommend\w*|suggest\w*|autocomplete|geocode|translate|` +
+		`completions|embeddings|moderations|receive|poll|pull|dequeue|claim|next`)
+	loginWords     = anyWord(`log ?(in|on)|sign ?in|auth|authenticat\w+|oauth|tokens?|sessions?|refresh|introspect|nonces?|challenges?`)
+	telemetryWords = anyWord(`logs?|metrics?|traces?|spans?|track|telemetry|analytics|envelope|heartbeats?|pings?`)
+	messageWords   = anyWord(`e?mails?|sendmail|mailer|smtp|events?|publish|enqueue|queues?|topics?|put records?|sqs|sns`)
+	undoWords      = anyWord(`refund(s|ed)?|cancel\w*|void(s|ed)?|revers\w+|revert|revoke|release|undo|rollback|delete|remove|compensat\w+`)
+
+	word       = regexp.MustCompile(`[A-Z]?[a-z]+|[A-Z]+`)
+	token      = regexp.MustCompile(`[\w.-]+`)
+	methodName = regexp.MustCompile(`^[A-Za-z][A-Za-z_./-]{0,40}$`)
+	mutation   = regexp.MustCompile(`\bmutation\b`)
+)
+
+func anyWord(words string) *regexp.Regexp { return regexp.MustCompile(`\b(` + words + `)\b`) }
+
+// wordsOf turns "createPayment_intents" into "create payment intents".
+func wordsOf(name string) string {
+	return strings.ToLower(strings.Join(word.FindAllString(name, -1), " "))
+}
+
+// effect is what a request has done at a provider, as far as it and its response show that.
+type effect struct {
+	kind        history.RepeatKind // empty if it creates nothing
+	id          string             // of what it has created, now or earlier; empty if that is unknown
+	method      string             // in the body, as in JSON-RPC or GraphQL
+	fingerprint string             // of the request without its headers
+	isUndo      bool
+	mayUndo     []string // the words of a request that may be the ids of objects which it takes back
+}
+
+// effectOf reports false for a request that the provider has refused, or that changes nothing that matters.
+func effectOf(t proxy.Transcript, provider string) (_ effect, isChange bool) {
+	if t.Protocol == protocol.SMTP {
+		isMail := t.Name == "DATA" || t.Name == "BDAT LAST"
+		return effect{kind: history.RepeatedMessage}, isMail && bytes.HasPrefix(t.Output, []byte("2"))
+	}
+	x, isAccepted := readExchange(t)
+	if !isAccepted {
+		return effect{}, false
+	}
+	method, result, isQuery := x.unwrap()
+	action := wordsOf(method)
+	if method == "" {
+		path := strings.TrimRight(strings.TrimPrefix(t.Name, x.request.Method), "/*")
+		action = wordsOf(path[strings.LastIndex(path, "/")+1:])
+	}
+	isHarmless := isQuery || queryWords.MatchString(action) || loginWords.MatchString(action) || telemetryWords.MatchString(action)
+	if isHarmless || hasFailed(result) || x.grantsAccess(result) {
+		return effect{}, false
+	}
+	text := x.request.RequestURI + " " + string(x.input)
+	sum := sha256.Sum256([]byte(text))
+	e := effect{method: method, fingerprint: string(sum[:]), isUndo: x.request.Method == http.MethodDelete || undoWords.MatchString(action)}
+	if e.isUndo || undoWords.MatchString(wordsOf(text)) { // as in {"status": "canceled"}
+		e.mayUndo = token.FindAllString(text, -1)
+	}
+	e.kind, e.id = x.created(action, result)
+	isMessage := messageWords.MatchString(action) || messageWords.MatchString(wordsOf(provider)) || x.isForQueue()
+	if e.kind != "" && isMessage {
+		e.kind = history.RepeatedMessage
+	}
+	return e, true
+}
+
+// exchange is a request of HTTP with its response.
+type exchange struct {
+	request       *http.Request
+	response      *http.Response
+	input, output []byte         // the bodies
+	fields        map[string]any // of a request in JSON
+}
+
+func readExchange(t proxy.Transcript) (x exchange, isAccepted bool) {
+	var err error
+	if x.request, err = http.ReadRequest(bufio.NewReader(bytes.NewReader(t.Input))); err != nil {
+		return x, false
+	}
+	if x.response, err = http.ReadResponse(bufio.NewReader(bytes.NewReader(t.Output)), x.request); err != nil { //nolint:bodyclose // it is in memory
+		return x, false
+	}
+	x.input = readBody(x.request.Body, x.request.Header)
+	x.output = readBody(x.response.Body, x.response.Header)
+	x.fields, _ = decode(x.input).(map[string]any)
+	return x, x.response.StatusCode < http.StatusMultipleChoices
+}
+
+// readBody returns as much as a transcript has.
+func readBody(body io.Reader, header http.Header) []byte {
+	if header.Get("Content-Encoding") == "gzip" {
+		plain, err := gzip.NewReader(body)
+		if err != nil {
+			return nil
+		}
+		body = plain
+	}
+	data, _ := io.ReadAll(io.LimitReader(body, maxBody))
+	return data
+}
+
+// decode returns a body that is no JSON as a string.
+func decode(body []byte) (value any) {
+	d := json.NewDecoder(bytes.NewReader(body))
+	d.UseNumber()
+	if !json.Valid(body) || d.Decode(&value) != nil {
+		return strings.TrimSpace(string(body))
+	}
+	return value
+}
+
+// unwrap removes the envelope of JSON-RPC or GraphQL, which have one route for all their methods. The id of that envelope is no object.
+func (x exchange) unwrap() (method string, result any, isQuery bool) {
+	result = decode(x.output)
+	envelope, _ := result.(map[string]any)
+	query, hasQuery := x.fields["query"]
+	text, _ := query.(string)
+	data, _ := envelope["data"].(map[string]any)
+	_, hasParams := x.fields["params"]
+	switch {
+	case hasQuery && !mutation.MatchString(text):
+		return "", nil, true
+	case (hasQuery || x.fields["variables"] != nil) && len(data) == 1:
+		for name, value := range data {
+			method, result = name, value
+		}
+	case hasParams || x.fields["jsonrpc"] != nil:
+		method, _ = x.fields["method"].(string)
+		result = envelope["result"]
+	default:
+		method, _ = x.fields["action"].(string)
+	}
+	if !methodName.MatchString(method) { // it is stored
+		method = ""
+	}
+	return method, result, false
+}
+
+// isForQueue reports whether a response is that of SQS, SNS or the like, whose receivers must expect a message twice.
+func (x exchange) isForQueue() bool {
+	return bytes.Contains(x.output, []byte("MessageId"))
+}
