@@ -50,8 +50,8 @@ type conn struct {
 	unended    []*Logged
 	lastChange *Logged
 
-	transcripts    []*transcript // that await their responses
-	hasTranscripts atomic.Bool   // it has ever had one; other connections need no lock for that
+	transcripts []*transcript // that await their responses
+	unreported  []byte        // of the client, since the last data of the server, if no transcript has them
 }
 
 func (c *conn) relay(ctx context.Context) {

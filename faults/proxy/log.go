@@ -131,11 +131,11 @@ func (c *conn) callerPort() uint16 { return c.client.RemoteAddr().(*net.TCPAddr)
 
 // addPart takes the keys and the trace id from a part of the last request.
 func (c *conn) addPart(data []byte) {
+	c.transcribeRequest(data)
 	if c.lastLogged == nil {
 		return
 	}
 	c.lastLogged.addTrace(data)
-	c.transcribeRequest(data)
 	for _, key := range opkey.Find(data, maxLoggedKeys) {
 		c.lastLogged.Keys = withKey(c.lastLogged.Keys, key)
 	}

@@ -50,28 +50,32 @@ func (p *Proxy) TakeTranscripts() (all []Transcript) {
 
 // beginTranscript follows the logging of a request; the lock of the proxy is held.
 func (c *conn) beginTranscript(q *request) {
-	isWanted := c.proxy.isTranscribed != nil && c.proxy.isTranscribed(c.link)
 	hasOwnBytes := q.isHTTP1() || q.Protocol == protocol.SMTP
-	if isWanted && hasOwnBytes && !q.IsRead {
-		c.transcripts = append(c.transcripts, &transcript{Transcript: Transcript{Protocol: q.Protocol}, request: q})
-		c.hasTranscripts.Store(true)
+	if c.isTranscribed() && hasOwnBytes && !q.IsRead {
+		c.transcripts = append(c.transcripts, &transcript{Transcript: Transcript{Protocol: q.Protocol, Input: c.unreported}, request: q})
 	}
+	c.unreported = nil
 }
 
-// transcribeRequest takes a part of the last logged request; the lock of the proxy is held.
+// transcribeRequest takes a part of the last logged request, or the start of one that the decoder cannot name yet. The lock of the
+// proxy is held.
 func (c *conn) transcribeRequest(data []byte) {
 	if last := len(c.transcripts) - 1; last >= 0 && c.transcripts[last].request.logged == c.lastLogged {
 		c.transcripts[last].Input = appendTranscribed(c.transcripts[last].Input, data)
+	} else if c.isTranscribed() {
+		c.unreported = appendTranscribed(c.unreported, data)
 	}
+}
+
+func (c *conn) isTranscribed() bool {
+	return c.proxy.isTranscribed != nil && c.proxy.isTranscribed(c.link)
 }
 
 // transcribeResponses takes the data of the server, or its end, before any stage does. Both protocols respond in order.
 func (c *conn) transcribeResponses(next chunk) {
-	if !c.hasTranscripts.Load() {
-		return
-	}
 	c.proxy.mu.Lock()
 	defer c.proxy.mu.Unlock()
+	c.unreported = nil
 	for _, part := range next.parts {
 		if len(c.transcripts) == 0 || c.transcripts[0].request.ID != part.ID {
 			continue

@@ -2,9 +2,11 @@ package proxy_test
 
 import (
 	"bytes"
+	"io"
 	"testing"
 
 	"chaosctl/faults/proxy"
+	"chaosctl/internal/stdlib/wait"
 )
 
 func TestTranscriptsHaveOnlyWhatTheServerHasRun(t *testing.T) {
@@ -29,5 +31,19 @@ func TestTranscriptsHaveOnlyWhatTheServerHasRun(t *testing.T) {
 				t.Errorf("%s: got %q and %q with the outcome %q", outcome, got.Input, got.Output, got.Outcome)
 			}
 		}
+	}
+}
+
+func TestTranscriptBeginsBeforeItsRequestHasAName(t *testing.T) {
+	const start, rest = "POST /charges/7 HTTP/1.1\r\n", "Host: x\r\nContent-Length: 0\r\n\r\n"
+	p := newProvider(t)
+	p.BeginLog()
+	p.Transcribe(func(proxy.Link) bool { return true })
+	c := p.send(t, start)
+	wait.Poll(t.Context(), func(int) bool { return p.Messages(map[proxy.Link]bool{link: true}) > 0 })
+	io.WriteString(c, rest)
+	succeeds(c)
+	if all := p.TakeTranscripts(); len(all) != 1 || string(all[0].Input) != start+rest {
+		t.Errorf("got %+v", all)
 	}
 }

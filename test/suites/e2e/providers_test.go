@@ -28,7 +28,8 @@ func TestSecondChargeFailsWithoutAnInvariant(t *testing.T) {
 	p.wantReplay(1, metrics.SameFailure, f.Reproducer, "--cycles", "1")
 	p.saveKnown(f.Entries)
 	underLoad := `http_error(request="POST /charges",delivered=true,count=1,for=10s) with(burst=4)`
-	if s := p.ask(0, append(run, underLoad, "--known", "known.yaml")...); len(s.Failures) != 1 || !s.Failures[0].Known {
+	run = append(run, underLoad, "--schedule", "pause(node=shop,for=50ms) with(burst=4)", "--known", "known.yaml")
+	if s := p.ask(0, run...); len(s.Failures) != 1 || !s.Failures[0].Known {
 		t.Errorf("with its entry, the failures are %+v", s.Failures)
 	}
 }
