@@ -14,6 +14,15 @@ type Facts struct {
 	HasLedger     bool                  // an invariant compares the data with the changes that clients have sent
 	Tmp           string                // the key tmp, or ""
 	StopGrace     map[int]time.Duration // the stop_grace_period of a Compose file, by node
+	StandIns      map[int]StandIn       // by node
+	Decrypts      map[int]bool          // the key decrypt, for the nodes that have it
+}
+
+// StandIn is a node that takes the place of public servers.
+type StandIn struct {
+	Names       []string // in lower case; one may begin with "*."
+	PublicPorts []int    // that lead to Port
+	Port        int
 }
 
 // Described is a Server that is built from a description.

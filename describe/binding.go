@@ -58,6 +58,9 @@ func (b bindings) checkService() error {
 	if len(b.launcher.images()) > 0 {
 		return errors.New("images and Compose files need namespaces")
 	}
+	if len(b.topology.standIns) > 0 {
+		return errors.New("public_names resolve only in a sandbox")
+	}
 	const nameAsHost = `Name *\}\}:(\d|\{\{[^}]*Port)|://\{\{[^}]*Name *\}\}|Names *\| *withPort|withPort [^|}]*Names`
 	if b.resolvesNames || regexp.MustCompile(nameAsHost).MatchString(b.text) {
 		return errors.New("the host names of its nodes do not resolve on the network of this host: use {{.Address}} and {{.Peers}}")
@@ -81,6 +84,7 @@ func (b bindings) of(node int) (system.Binding, error) {
 	binding := system.Binding{
 		Port: n.Port, OtherPorts: slices.Sorted(maps.Values(n.Ports)), HasNoPort: n.hasNoPort,
 		Socket: n.privacy.socket, OtherSockets: n.privacy.otherSockets, TLS: n.privacy.tls, KeyedOffsets: n.privacy.keyedOffsets,
+		IsMySQL: n.system == mySQLSystem || n.system == mariaDBSystem,
 	}
 	if slices.ContainsFunc(b.requests.all, b.mayUseLocalhost) {
 		binding.LocalhostPorts = append([]int{n.Port}, binding.OtherPorts...) // tools such as redis-cli connect there by default

@@ -23,6 +23,7 @@ func complete(d *Definition, m *mistakes) {
 	}
 	completeAttach(d, m)
 	completeTrust(d)
+	checkPublicNames(d, m)
 	hasKeys := d.Write != nil || cmp.Or(d.Read, d.ReadAll, d.Delete) != nil
 	hasOtherLoad := d.isApplication() || d.Queue != nil || d.Lock != nil
 	needsNoKeys := d.needsNoWorkload || d.hasOnlyNodes() || hasOtherLoad && !hasKeys

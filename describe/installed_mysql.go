@@ -33,7 +33,7 @@ func mysqlNode(settings map[string]string, programs ...string) (n Node, missing 
 		hasTools = hasTools && hasInstaller
 		lines = append(lines, "skip_ssl")
 	} else {
-		lines = append(lines, "loose_mysqlx=off", "loose_innodb_redo_log_capacity=16M", "tls_version=''")
+		lines = append(lines, "loose_mysqlx=off", "loose_innodb_redo_log_capacity=16M")
 	}
 	if !hasServer || !hasTools {
 		missing = errors.New("neither MariaDB nor MySQL is installed with its tools: install the package mariadb-server, or add their folder to PATH")

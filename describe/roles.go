@@ -26,6 +26,9 @@ type role struct {
 	External  bool     `yaml:"external"`   // it stands for a third party
 	Trusted   *bool    `yaml:"trusted"`    // the search tests its callers; by default true for a database behind an application
 
+	PublicNames []string `yaml:"public_names"` // of the servers for which it stands in
+	Decrypt     *bool    `yaml:"decrypt"`      // the proxy ends the TLS of its callers; by default, unless they would notice
+
 	System   string            `yaml:"system"`   // an installed server, in place of a command
 	Settings map[string]string `yaml:"settings"` // of that server
 

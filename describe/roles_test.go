@@ -55,6 +55,8 @@ func TestMistakesInRoles(t *testing.T) {
 		{"{{.Roles.db}}", "{{.Roles.dbs.Host}}", "line 5, column 5: roles.web.command: unknown variable .Roles.dbs.Host: did you mean db?"},
 		{".Roles.web.Hosts", ".Roles.web.Hots", "line 10, column 5: roles.db.command: unknown variable .Roles.web.Hots: did you mean .Hosts?"},
 		{"Ports.admin", "Ports.admn", "roles.db.ports: did you mean admin?"},
+		{"port: 6379", "public_names: ['https://a.com']", `roles.db.public_names: "https://a.com" must be a host name`},
+		{"port: 6379", "port: 443\n    public_names: [a.com]", "give the mock another port"},
 		{"port: 6379", "port: 0", "line 8, column 5: roles.db.port: 0 must be"},
 		{"holds_data: false", "serves: false", "line 1, column 1: roles: no role serves clients"},
 		{"serves: false", "holds_data: false", "line 1, column 1: roles: no role holds data"},

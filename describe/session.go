@@ -163,6 +163,8 @@ func (s *session) Facts() cluster.Facts {
 		HasLedger:     s.ledger.isUsed,
 		Tmp:           s.topology.tmp,
 		StopGrace:     s.topology.stopGraces(),
+		StandIns:      s.topology.standIns,
+		Decrypts:      s.topology.decrypts,
 	}
 }
 

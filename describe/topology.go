@@ -26,6 +26,8 @@ type topology struct {
 	attach    *attachment         // nil unless the nodes run already
 	compose   *composeSection     // may be nil
 	up        upSection
+	standIns  map[int]cluster.StandIn // by node
+	decrypts  map[int]bool            // likewise
 
 	portOfNode   func(node int) int // see Definition
 	defaultNodes int
@@ -47,6 +49,7 @@ func newTopology(d *Definition) *topology {
 		section.Ports = maps.Clone(n.Ports)
 		t.sections[path] = &section
 	}
+	t.standIns, t.decrypts = tlsFacts(d)
 	for name, r := range d.Roles {
 		t.dependsOn[name] = slices.Clone(r.DependsOn)
 	}

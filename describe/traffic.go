@@ -4,7 +4,7 @@ import "chaosctl/cluster/system"
 
 // traffic says how the nodes talk to each other. A nil value means that this is not known.
 type traffic struct {
-	HTTP  *bool `yaml:"http"`  // by HTTP/1 requests without TLS
+	HTTP  *bool `yaml:"http"`  // by HTTP/1 requests that the proxy can read
 	Names *bool `yaml:"names"` // they keep resolving each other's host names
 }
 

@@ -110,7 +110,7 @@ $(CLIENTS)/installed: $(addprefix test/suites/realclients/testdata/,requirements
 # Run real client libraries through the proxy, and compare its names with the servers' logs. Needs Node.js 20 and micromamba.
 .PHONY: test-protocols
 test-protocols: TAGS := realclients
-test-protocols: NEEDS = python3 python3-venv npm openssl nginx initdb mariadbd redis-server rabbitmq-server nats-server $(call missing_packages,kafka)
+test-protocols: NEEDS = python3 python3-venv npm javac curl openssl nginx initdb mariadbd redis-server rabbitmq-server nats-server $(call missing_packages,kafka)
 test-protocols: deps build $(CLIENTS)/installed
 	@examples/systems/kafka/install
 	@examples/systems/from-conda-forge mongodb 8.3.7

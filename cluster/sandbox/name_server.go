@@ -138,6 +138,7 @@ func (s *nameServer) answer(m *dnsmessage.Message, from netip.Addr) bool {
 }
 
 // ServeAliases is ServeNames with further names of each node. Several nodes may share one, and an alias such as node1 hides that name.
+// The alias *.example.com stands for all names below that domain which no node has.
 func (n *Network) ServeAliases(aliases [][]string) (stop func() error, err error) {
 	if stop, err = n.ServeNames(); err != nil {
 		return nil, err
@@ -157,9 +158,18 @@ func (s *nameServer) find(name string) (nodes []int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	matches := func(own string) bool { return strings.EqualFold(name, own+".") }
-	for node, aliases := range s.aliases {
-		if slices.ContainsFunc(aliases, matches) {
-			nodes = append(nodes, node)
+	isBelow := func(own string) bool {
+		domain, isWildcard := strings.CutPrefix(own, "*.")
+		return isWildcard && strings.HasSuffix(strings.ToLower(name), "."+domain+".")
+	}
+	for _, isOwn := range []func(string) bool{matches, isBelow} {
+		for node, aliases := range s.aliases {
+			if slices.ContainsFunc(aliases, isOwn) {
+				nodes = append(nodes, node)
+			}
+		}
+		if nodes != nil {
+			return nodes
 		}
 	}
 	for node := 0; node < s.nodes && nodes == nil; node++ {

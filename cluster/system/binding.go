@@ -16,6 +16,8 @@ type Binding struct {
 	// Socket is the path of a Unix socket in the node's folder, if the node listens there instead of on TCP. The lab then listens at the
 	// node's address, and keeps the other users of the host out. See cluster.NodeConfig.SharesHost.
 	Socket string
+	// IsMySQL is set if the server at Socket speaks that protocol, whose login depends on the kind of socket.
+	IsMySQL bool
 	// OtherSockets does the same for OtherPorts, by their numbers.
 	OtherSockets map[int]string
 	// TLS replaces Socket for a server that cannot listen on one. The node listens at TLSPortOffset above its port, and admits only

@@ -169,7 +169,7 @@ const (
 	RejoinsAfterDataLoss Capability = "rejoins-after-data-loss" // a node that has lost data returns without an operator
 	DelayableMessages    Capability = "delayable-messages"      // a proxy can hold back the messages between nodes
 	SeparateRequests     Capability = "separate-requests"       // nodes send single requests, which can be repeated and reordered
-	HTTPBetweenNodes     Capability = "http-between-nodes"      // nodes send each other HTTP/1 requests without TLS
+	HTTPBetweenNodes     Capability = "http-between-nodes"      // nodes send each other HTTP/1 requests that the proxy can read
 	ResolvesNames        Capability = "resolves-names"          // nodes keep resolving the host names of other nodes
 	ReplaceableMembers   Capability = "replaceable-members"     // the adapter is a cluster.Membership
 	NextProgram          Capability = "next-program"            // there is a program to upgrade to; a campaign with --bin-next adds this to every system

@@ -50,7 +50,7 @@ func (c *conn) identifyCaller() {
 	if !isIdentified {
 		return
 	}
-	caller := identify(c.client)
+	caller := identify(c.client.TCPConn)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	c.caller = caller

@@ -16,13 +16,14 @@ type conn struct {
 	proxy   *Proxy
 	link    Link
 	number  int
-	client  *net.TCPConn
+	client  *side
 	dial    Dial
 	ended   <-chan struct{}    // closed after a reset
 	cancel  context.CancelFunc // closes ended
 	opened  time.Time
 	hasSent atomic.Bool // see Fault.spares
 
+	connected chan struct{} // closed when server and responses are set
 	requests  *requestQueue
 	responses *responseReader // nil until the server is connected
 	tracker   *requestTracker
@@ -34,8 +35,8 @@ type conn struct {
 	closedAt     time.Time     // set before that
 
 	// Guarded by Proxy.mu:
-	server     *net.TCPConn // nil until it is connected; effects need no lock for it
-	port       int          // of the server; 0 until leadsTo needs it
+	server     *side // nil until it is connected; effects need no lock for it
+	port       int   // of the server; 0 until leadsTo needs it
 	isReset    bool
 	droppedBy  *Fault        // drops all further answers, and resets the connection later; nil for none
 	hasEnded   bool          // the server sends nothing more
@@ -57,7 +58,7 @@ type conn struct {
 func (c *conn) relay(ctx context.Context) {
 	var directions sync.WaitGroup
 	defer directions.Wait()
-	directions.Go(c.receiveRequests)
+	directions.Go(func() { c.receiveRequests(ctx) })
 	stop := c.requests.readAhead()
 	server, err := c.dial(ctx)
 	stop()
@@ -65,14 +66,9 @@ func (c *conn) relay(ctx context.Context) {
 		c.lockedReset()
 		return
 	}
-	makeTransparent(server)
-	c.responses = &responseReader{conn: c, server: server, buffer: make([]byte, bufferSize)}
-	c.proxy.mu.Lock()
-	c.server = server
-	if c.isReset {
-		reset(server)
-	}
-	c.proxy.mu.Unlock()
+	c.responses = &responseReader{conn: c, buffer: make([]byte, bufferSize), arrived: make(chan struct{}, 1)}
+	c.setServer(server)
+	close(c.connected)
 	requestsDone := make(chan struct{})
 	answersDone := make(chan struct{})
 	directions.Go(func() {
@@ -85,8 +81,22 @@ func (c *conn) relay(ctx context.Context) {
 	c.resetAfter(err, answersDone)
 	directions.Wait()
 	c.tracker.retractHits()
-	_ = server.Close()
+	_ = c.server.Close()
 	_ = c.client.Close()
+}
+
+// setServer can also replace a connection that has carried no data.
+func (c *conn) setServer(server *net.TCPConn) {
+	makeTransparent(server)
+	c.proxy.mu.Lock()
+	defer c.proxy.mu.Unlock()
+	if c.server == nil {
+		c.server = &side{}
+	}
+	c.server.TCPConn = server
+	if c.isReset {
+		reset(server)
+	}
 }
 
 // reset resets both sides. It must be called with the lock of the proxy, or before there is a server.
@@ -94,9 +104,9 @@ func (c *conn) reset() {
 	c.isReset = true
 	c.logEnd()
 	c.cancel()
-	reset(c.client)
+	reset(c.client.TCPConn)
 	if c.server != nil {
-		reset(c.server)
+		reset(c.server.TCPConn)
 	}
 }
 
@@ -128,18 +138,15 @@ func (c *conn) detach() {
 	c.isDetached = true
 }
 
-func (c *conn) receiveRequests() {
+func (c *conn) receiveRequests(ctx context.Context) {
 	var lastSent time.Time
 	reader := clientReader{conn: c, buffer: make([]byte, bufferSize)}
 	for {
-		data, err := reader.read()
+		data, err := reader.next(ctx)
 		if err != nil {
 			c.requestsEnded(err, lastSent)
 			c.requests.push(chunk{end: err})
 			return
-		}
-		if lastSent.IsZero() {
-			c.identifyCaller()
 		}
 		next := c.tracker.fromClient(data, c.openHits.Load() > 0)
 		lastSent = next.arrived
@@ -191,7 +198,7 @@ func (c *conn) relayRequests() error {
 	if !errors.Is(last.end, io.EOF) {
 		return errReset
 	}
-	_ = c.server.CloseWrite()
+	_ = c.server.endLike(c.client)
 	return nil
 }
 
@@ -204,7 +211,7 @@ func (c *conn) relayAnswers() error {
 }
 
 // pump leads the chunks of one direction through the stages to their receiver, and returns the one that has an end.
-func (c *conn) pump(d direction, from source, to *net.TCPConn) (last chunk, err error) {
+func (c *conn) pump(d direction, from source, to *side) (last chunk, err error) {
 	for {
 		next, chain := c.take(d, from)
 		if next.end != nil {
@@ -260,7 +267,7 @@ func (c *conn) answersEnded(err error) {
 	case c.droppedBy != nil: // the client learns nothing until the connection is reset
 	case c.isDetached:
 	case errors.Is(err, io.EOF):
-		_ = c.client.CloseWrite()
+		_ = c.client.endLike(c.server)
 	default:
 		c.reset()
 	}

@@ -2,6 +2,8 @@ package proxy
 
 import (
 	"context"
+	"crypto/tls"
+	"net"
 	"time"
 )
 
@@ -27,7 +29,7 @@ func (f duplicator) onRequest(c *conn, next chunk) error {
 	delay := f.randomDelay(maxRepeatDelay)
 	f.tasks.Go(func() {
 		f.wait(delay, nil)
-		if sendRequest(c.dial, whole) == nil {
+		if c.sendAgain(whole) == nil {
 			f.count(RequestsDuplicated)
 		}
 	})
@@ -52,13 +54,17 @@ func (f duplicator) repeatStream(c *conn, data []byte) error {
 	return c.resetNow()
 }
 
-// sendRequest sends a request on a connection of its own and waits for the answer.
-func sendRequest(dial Dial, request []byte) error {
+// sendAgain sends a request on a connection of its own and waits for the answer.
+func (c *conn) sendAgain(request []byte) error {
 	ctx, cancel := context.WithTimeout(context.Background(), answerTimeout)
 	defer cancel()
-	server, err := dial(ctx)
+	socket, err := c.dial(ctx)
 	if err != nil {
 		return err
+	}
+	server := net.Conn(socket)
+	if secure := c.server.secure.Load(); secure != nil {
+		server = tls.Client(socket, secure.config)
 	}
 	defer func() { _ = server.Close() }()
 	if err := server.SetDeadline(time.Now().Add(answerTimeout)); err != nil {

@@ -6,6 +6,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/network/keyring"
 )
 
 // transparentNetwork can intercept connections without accepting those that their server would not accept.
@@ -27,6 +28,9 @@ func intercept(ctx context.Context, s fault.Setup, ports fault.PortSet) (*Proxy,
 		network = n.Transparent()
 	}
 	p := &Proxy{}
+	if provider, ok := s.Network.(keyring.Provider); ok {
+		p.Keyring = provider.Keyring()
+	}
 	p.bypassed, _ = network.(Bypassed)
 	s.Cleanup(func(context.Context) error {
 		p.Close()

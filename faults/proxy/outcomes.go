@@ -74,8 +74,8 @@ func (h *hit) sendHalf(first chunk) {
 
 func (h *hit) fallSilent() error {
 	h.resetServer()
-	awaitEmpty(h.conn.client, unacknowledgedBytes) // the kernel would otherwise repeat earlier responses, and break the silence
-	if err := ignorePackets(h.conn.client); err != nil {
+	awaitEmpty(h.conn.client.TCPConn, unacknowledgedBytes) // the kernel would otherwise repeat earlier responses, and break the silence
+	if err := ignorePackets(h.conn.client.TCPConn); err != nil {
 		return err
 	}
 	h.hold(nil)
@@ -85,7 +85,7 @@ func (h *hit) fallSilent() error {
 // resetServer lets the server free its locks. The client learns nothing of that.
 func (h *hit) resetServer() {
 	h.conn.detach()
-	reset(h.conn.server)
+	reset(h.conn.server.TCPConn)
 }
 
 func (h *hit) disconnect() {
@@ -94,7 +94,7 @@ func (h *hit) disconnect() {
 	if before := h.rule.rule.BeforeDisconnect; before != nil {
 		before()
 	}
-	awaitEmpty(h.conn.client, unsentBytes) // a reset discards them
+	awaitEmpty(h.conn.client.TCPConn, unsentBytes) // a reset discards them
 	if h.rule.rule.Closes {
 		_ = h.conn.client.Close()
 	}

@@ -11,7 +11,7 @@ func (c *conn) leadsTo(ports fault.PortSet) bool {
 		return true
 	}
 	if c.port == 0 {
-		to, _ := redirect.Destination(c.client) // a closed connection leads nowhere
+		to, _ := redirect.Destination(c.client.TCPConn) // a closed connection leads nowhere
 		c.port = int(to.Port())
 	}
 	return ports.Contains(c.port)

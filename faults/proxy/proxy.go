@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"chaosctl/internal/network/keyring"
 	"chaosctl/internal/network/protocol"
 )
 
@@ -27,6 +28,8 @@ type Observer interface {
 // Proxy relays connections, unchanged unless it has a Fault or a Rule. Its zero value is ready for use.
 type Proxy struct {
 	Observer Observer // may be nil; it must not change after the first connection
+	// Keyring lets it end TLS. It may be nil, and must not change after the first connection.
+	Keyring  *keyring.Keyring
 	bypassed Bypassed // nil if all connections pass
 
 	mu       sync.Mutex // guards the fields below and those of connections and faults that say so
@@ -42,6 +45,8 @@ type Proxy struct {
 	openHits int
 	lastHit  time.Time // the end of the last one
 	followed []*hit    // that wait for the next requests of their callers
+
+	tlsServers map[tlsRoute]*tlsServer
 
 	isLogging bool
 	log       []*Logged
@@ -62,7 +67,8 @@ func (p *Proxy) Relay(client *net.TCPConn, link Link, dial Dial) {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	c := &conn{
-		proxy: p, link: link, client: client, dial: dial, ended: ctx.Done(), cancel: cancel, opened: time.Now(),
+		proxy: p, link: link, client: &side{TCPConn: client}, connected: make(chan struct{}),
+		dial: dial, ended: ctx.Done(), cancel: cancel, opened: time.Now(),
 		requests: newRequestQueue(ctx.Done()), tracker: newRequestTracker(p.topics.NewConversation()), clientClosed: make(chan struct{}),
 	}
 	makeTransparent(client)
@@ -75,6 +81,7 @@ func (p *Proxy) Relay(client *net.TCPConn, link Link, dial Dial) {
 	if p.conns == nil {
 		p.conns, p.messages = map[*conn]struct{}{}, map[Link]int64{}
 		p.catalogs = map[Link]*protocol.Catalog{}
+		p.tlsServers = map[tlsRoute]*tlsServer{}
 	}
 	if p.catalogs[link] == nil {
 		p.catalogs[link] = &protocol.Catalog{}

@@ -96,7 +96,7 @@ func (f reorderer) reorderStream(c *conn, data []byte) error {
 		f.reconnected[c.link] = reconnected
 	}
 	f.proxy.mu.Unlock()
-	reset(c.client)
+	reset(c.client.TCPConn)
 	isLate := f.wait(maxReconnectTime, reconnected)
 	f.wait(f.randomDelay(maxReconnectDelay), nil)
 	err := writeLast(c.server, data)

@@ -115,6 +115,16 @@ func (r *ActiveRule) resetEstablished() {
 	}
 }
 
+// hasRule reports whether a rule of some kind may still hit the connection.
+func (c *conn) hasRule(isOfKind func(*ActiveRule) bool) bool {
+	c.proxy.mu.Lock()
+	defer c.proxy.mu.Unlock()
+	return slices.ContainsFunc(c.proxy.stages, func(s *stage) bool {
+		r, isRule := s.effect.(*ActiveRule)
+		return isRule && isOfKind(r) && !r.isUsedUp() && s.covers(c)
+	})
+}
+
 func (r *ActiveRule) checkIdle() {
 	p := r.proxy
 	p.mu.Lock()

@@ -1,58 +1,14 @@
 package proxy
 
 import (
-	"bytes"
-	"errors"
-	"os"
 	"slices"
-	"time"
 
 	"chaosctl/internal/network/protocol"
 	"chaosctl/internal/stdlib/each"
 )
 
-// A stand-in replaces only a request that the server has not begun to get. So a rule for errors joins the pieces of large requests.
-const (
-	smallestPiece = 1 << 10 // bytes; less than a segment of TCP
-	longestGap    = 5 * time.Millisecond
-)
-
-// clientReader reads the data of a client.
-type clientReader struct {
-	conn   *conn
-	buffer []byte
-	err    error // that has followed the last data
-}
-
-func (r *clientReader) read() ([]byte, error) {
-	if r.err != nil {
-		return nil, r.err
-	}
-	client := r.conn.client
-	n, err := client.Read(r.buffer)
-	data := bytes.Clone(r.buffer[:n])
-	if n < smallestPiece || !r.conn.mayGetError() {
-		return data, err
-	}
-	for err == nil && n >= smallestPiece && len(data) < maxRequestSize {
-		_ = client.SetReadDeadline(time.Now().Add(longestGap)) // a failure shows in Read
-		n, err = client.Read(r.buffer)
-		data = append(data, r.buffer[:n]...)
-	}
-	_ = client.SetReadDeadline(time.Time{})
-	if !errors.Is(err, os.ErrDeadlineExceeded) {
-		r.err = err
-	}
-	return data, nil
-}
-
 func (c *conn) mayGetError() bool {
-	c.proxy.mu.Lock()
-	defer c.proxy.mu.Unlock()
-	return slices.ContainsFunc(c.proxy.stages, func(s *stage) bool {
-		r, isRule := s.effect.(*ActiveRule)
-		return isRule && r.rule.Outcome == ServerError && !r.isUsedUp() && s.covers(c)
-	})
+	return c.hasRule(func(r *ActiveRule) bool { return r.rule.Outcome == ServerError })
 }
 
 func (r *ActiveRule) suitsError(m mark) bool {

@@ -2,9 +2,12 @@ package proxy
 
 import (
 	"bytes"
-	"net"
+	"errors"
+	"os"
 	"slices"
+	"sync"
 	"sync/atomic"
+	"time"
 
 	"chaosctl/internal/stdlib/wait"
 )
@@ -103,11 +106,13 @@ func (q *requestQueue) nextUnless(stop <-chan struct{}) (next chunk, ok bool) {
 // responseReader is the source of a server. Unless a stage looks ahead, it needs neither a goroutine nor a copy of the data.
 type responseReader struct {
 	backlog
-	server  *net.TCPConn
 	conn    *conn
 	buffer  []byte     // of next; valid until the backlog is empty
 	spare   []byte     // of ahead
 	pending chan chunk // of a read that ahead has begun; nil for none
+
+	arrived       chan struct{} // gets a value after data has been decoded
+	turn, reading sync.Mutex    // see suspend
 }
 
 func (r *responseReader) next() chunk {
@@ -139,8 +144,26 @@ func (r *responseReader) ahead() <-chan chunk {
 }
 
 func (r *responseReader) read(buffer []byte) chunk {
-	n, err := r.server.Read(buffer)
-	return chunk{data: buffer[:n], end: err}
+	for {
+		r.turn.Lock()
+		r.reading.Lock()
+		r.turn.Unlock()
+		n, err := r.conn.server.Read(buffer)
+		r.reading.Unlock()
+		if !errors.Is(err, os.ErrDeadlineExceeded) {
+			return chunk{data: buffer[:n], end: err}
+		}
+	}
+}
+
+// suspend interrupts a read, and keeps the reader from the server's socket until resume.
+func (r *responseReader) suspend() (resume func()) {
+	r.turn.Lock()
+	defer r.turn.Unlock()
+	_ = r.conn.server.SetReadDeadline(time.Now()) // a closed socket needs no interruption
+	r.reading.Lock()
+	_ = r.conn.server.SetReadDeadline(time.Time{})
+	return r.reading.Unlock
 }
 
 func (r *responseReader) decode(raw chunk) chunk {
@@ -151,6 +174,7 @@ func (r *responseReader) decode(raw chunk) chunk {
 	}
 	next := r.conn.tracker.fromServer(raw.data)
 	r.conn.transcribeResponses(next)
+	wait.Notify(r.arrived)
 	r.conn.tracker.settleHits(next.settled)
 	for _, part := range next.parts {
 		if observer := r.conn.proxy.Observer; observer != nil && part.IsComplete {

@@ -2,7 +2,6 @@ package proxy
 
 import (
 	"errors"
-	"net"
 	"time"
 )
 
@@ -22,7 +21,7 @@ func (f *Fault) spares(c *conn) bool {
 }
 
 // writeLast writes to a connection that is reset afterwards. It does not wait for a server that reads nothing.
-func writeLast(server *net.TCPConn, data []byte) error {
+func writeLast(server *side, data []byte) error {
 	if err := server.SetWriteDeadline(time.Now().Add(streamAnswerTime)); err != nil {
 		return err
 	}

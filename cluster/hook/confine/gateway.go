@@ -48,7 +48,7 @@ func (g *guard) route(call seccomp.Call, family int, to Destination) (_ seccomp.
 		return seccomp.Decision{Errno: unix.EOPNOTSUPP}, true
 	}
 	return replaceSocket(call, func() (int, error) {
-		theirs, ours, err := connectedPair(family)
+		theirs, ours, err := connectedPair(family, to.Path)
 		if err == nil {
 			serve(ours)
 		}

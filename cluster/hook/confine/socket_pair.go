@@ -5,14 +5,18 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"path/filepath"
+	"strings"
 
 	"golang.org/x/sys/unix"
 
+	"chaosctl/internal/network/mysqllogin"
 	"chaosctl/internal/network/relay"
 )
 
-// connectedPair returns a socket of a family for a command, and the connection at which its data arrives.
-func connectedPair(family int) (theirs int, ours *net.TCPConn, err error) {
+// connectedPair returns a socket of a family for a command, and the connection at which its data arrives. The path is that of the
+// Unix socket which the command has asked for.
+func connectedPair(family int, path string) (theirs int, ours *net.TCPConn, err error) {
 	if family != unix.AF_UNIX {
 		return tcpPair(family)
 	}
@@ -29,7 +33,11 @@ func connectedPair(family int) (theirs int, ours *net.TCPConn, err error) {
 	if err := errors.Join(clientErr, serverErr); err != nil {
 		return 0, nil, errors.Join(err, unix.Close(ends[0]), ours.Close())
 	}
-	go relay.Join(client, server)
+	join := relay.Join
+	if name := filepath.Base(path); strings.HasPrefix(name, "mysql") || strings.HasPrefix(name, "mariadb") {
+		join = mysqllogin.ToTCP().Join
+	}
+	go join(client, server)
 	return ends[0], ours, nil
 }
 

@@ -9,23 +9,20 @@ import (
 	"crypto/x509/pkix"
 	"encoding/pem"
 	"errors"
-	"fmt"
-	"os"
 	"slices"
 	"time"
 
-	"golang.org/x/sys/unix"
+	"chaosctl/internal/network/keyring"
 )
 
 // certificate is the credential by which a lab and its nodes with a system.Binding.TLS know each other. Its file is in memory, so it
 // ends with this process, and only the processes of this user and root can open it.
 type certificate struct {
-	file   *os.File
 	path   string
 	client *tls.Config
 }
 
-func newCertificate(endpoints []endpoint) (*certificate, error) {
+func newCertificate(endpoints []endpoint, store keyring.Store) (*certificate, error) {
 	text, err := generatePEM(endpoints)
 	if err != nil {
 		return nil, err
@@ -36,23 +33,9 @@ func newCertificate(endpoints []endpoint) (*certificate, error) {
 	}
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(text)
-	self, err := os.Readlink("/proc/self") // the number that this /proc has for the process
-	if err != nil {
-		return nil, err
-	}
-	fd, err := unix.MemfdCreate("certificate", unix.MFD_CLOEXEC)
-	if err != nil {
-		return nil, err
-	}
-	c := &certificate{
-		file:   os.NewFile(uintptr(fd), "certificate"),
-		path:   fmt.Sprintf("/proc/%s/fd/%d", self, fd),
-		client: &tls.Config{Certificates: []tls.Certificate{pair}, RootCAs: roots, ServerName: localhost().String(), MinVersion: tls.VersionTLS12},
-	}
-	if _, err := c.file.Write(text); err != nil {
-		return nil, errors.Join(err, c.file.Close())
-	}
-	return c, nil
+	path, err := store("certificate", text)
+	client := &tls.Config{Certificates: []tls.Certificate{pair}, RootCAs: roots, ServerName: localhost().String(), MinVersion: tls.VersionTLS12}
+	return &certificate{path, client}, err
 }
 
 // generatePEM returns a certificate for servers and clients, its authority, and its key. Erlang refuses a peer that has signed itself.

@@ -20,6 +20,8 @@ import (
 	"chaosctl/cluster/system"
 	"chaosctl/internal/linux/claim"
 	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/network/keyring"
+	"chaosctl/internal/network/mysqllogin"
 	"chaosctl/internal/network/relay"
 	"chaosctl/internal/stdlib/wait"
 )
@@ -37,6 +39,7 @@ type plainLab struct {
 	network      *network
 	private      map[int]*privateServer // by node
 	certificate  *certificate           // nil unless a node needs it
+	files        keyring.Memory
 	current      atomic.Pointer[cluster.Cluster]
 	claims       claim.Set
 	stopReaping  func()
@@ -53,9 +56,13 @@ func open(ctx context.Context, service system.Kind, nodes int) (lab.Lab, error) 
 		return nil, fmt.Errorf("open the plain lab: inherit orphans: %w", err)
 	}
 	l := &plainLab{private: map[int]*privateServer{}}
+	keys, err := keyring.New(l.files.Store)
+	if err != nil {
+		return nil, err
+	}
 	endpoints, ofRelays, err := claimEndpoints(ctx, &l.claims, service, nodes)
 	if err == nil && slices.ContainsFunc(endpoints, endpoint.usesTLS) {
-		l.certificate, err = newCertificate(endpoints)
+		l.certificate, err = newCertificate(endpoints, l.files.Store)
 	}
 	if err != nil {
 		l.claims.Release()
@@ -65,10 +72,11 @@ func open(ctx context.Context, service system.Kind, nodes int) (lab.Lab, error) 
 	l.guard.follow = l.follow
 	l.machine = newMachine(endpoints, family)
 	l.network = newNetwork(l.machine, newRelays(endpoints, ofRelays))
+	l.network.keyring = keys
 	for node, e := range endpoints {
 		l.destinations = append(l.destinations, ofRelays[node].destinations()...)
 		if e.isPrivate() {
-			l.private[node] = &privateServer{endpoint: e, admits: l.network.admits, ports: map[int]relay.Port{}}
+			l.private[node] = &privateServer{endpoint: e, admits: l.network.admits, logins: mysqllogin.ToSocket(), ports: map[int]relay.Port{}}
 		}
 	}
 	l.stopReaping = procs.ReapOrphans()
@@ -130,7 +138,8 @@ func (l *plainLab) NewCluster(server cluster.Server, configs []cluster.NodeConfi
 		return nil, err
 	}
 	l.network.relays.closeAll()
-	runtime := guardedRuntime{sandboxlab.NewRuntime(l.machine, len(configs)), l}
+	machine := sandboxlab.WithKeyring(l.machine, l.network.keyring, server, configs, l.network.isCalled())
+	runtime := guardedRuntime{sandboxlab.NewRuntime(machine, len(configs)), l}
 	configs = slices.Clone(configs)
 	for i := range configs {
 		if l.endpoints[i].usesTLS() {
@@ -156,9 +165,7 @@ func (l *plainLab) Close() error {
 	for _, server := range l.private {
 		server.close()
 	}
-	if l.certificate != nil {
-		_ = l.certificate.file.Close() // it is in memory
-	}
+	l.files.Close()
 	l.machine.spawner.Close()
 	l.stopReaping()
 	l.claims.Release()

@@ -14,6 +14,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/network/keyring"
 	"chaosctl/internal/network/owner"
 	"chaosctl/internal/network/relay"
 )
@@ -31,6 +32,7 @@ type (
 type network struct {
 	machine *machine
 	relays  *relays
+	keyring *keyring.Keyring
 	holders procs.HolderFinder
 
 	mu        sync.Mutex // guards the fields below
@@ -50,6 +52,15 @@ func newNetwork(m *machine, r *relays) *network {
 }
 
 func (n *network) caller() int { return len(n.machine.endpoints) }
+
+// Keyring implements keyring.Provider.
+func (n *network) Keyring() *keyring.Keyring { return n.keyring }
+
+func (n *network) isCalled() bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.hasCaller
+}
 
 // adopt returns the configurations for the nodes of a new cluster. Intercept fills in their relays.
 func (n *network) adopt(configs []cluster.NodeConfig) []cluster.NodeConfig {

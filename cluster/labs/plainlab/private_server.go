@@ -13,6 +13,7 @@ import (
 	"sync"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/network/mysqllogin"
 	"chaosctl/internal/network/relay"
 	"chaosctl/internal/stdlib/each"
 )
@@ -21,6 +22,7 @@ import (
 type privateServer struct {
 	endpoint
 	admits  func(net.Conn) bool
+	logins  mysqllogin.Bridge
 	serving sync.WaitGroup
 
 	mu       sync.Mutex         // guards the fields below
@@ -110,6 +112,10 @@ func (p *privateServer) serve(conn *net.TCPConn, port int) {
 	server, err := b.connect(conn)
 	if err != nil {
 		relay.Reset(conn)
+		return
+	}
+	if p.IsMySQL {
+		p.logins.Join(conn, server)
 		return
 	}
 	relay.Join(conn, server)

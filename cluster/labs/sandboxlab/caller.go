@@ -91,12 +91,12 @@ func roleNames(configs []cluster.NodeConfig) [][]string {
 }
 
 // placeUnits returns the machine for the nodes and jobs of a cluster, and their aliases by address.
-func (l sandboxLab) placeUnits(nodes int, aliases [][]string) (Machine, [][]string) {
+func (l sandboxLab) placeUnits(m Machine, nodes int, aliases [][]string) (Machine, [][]string) {
 	if !l.hasCaller {
-		return l.network, aliases
+		return m, aliases
 	}
 	ofCaller := []string{history.NodeName(nodes), CallerRole, "host.docker.internal"}
-	return besideCaller{l.network, nodes}, slices.Insert(slices.Clone(aliases), nodes, ofCaller)
+	return besideCaller{m, nodes}, slices.Insert(slices.Clone(aliases), nodes, ofCaller)
 }
 
 // besideCaller moves the jobs of a cluster behind the caller. A job in its network would count the user's command among its processes.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"os/exec"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -15,6 +16,7 @@ import (
 	"chaosctl/cluster/process/lifecycle"
 	"chaosctl/cluster/sandbox"
 	"chaosctl/internal/linux/privatetmp"
+	"chaosctl/internal/network/keyring"
 	"chaosctl/internal/network/silence"
 	"chaosctl/internal/stdlib/each"
 )
@@ -37,6 +39,10 @@ func Kind() lab.Kind {
 			if err := sandbox.Enter(); err != nil {
 				return nil, err
 			}
+			keys, err := keyring.New(keyring.InFolder("/run/trust")) // /run ends with the sandbox
+			if err != nil {
+				return nil, err
+			}
 			built, err := sandbox.Build(nodes)
 			if err != nil {
 				return nil, err
@@ -45,7 +51,7 @@ func Kind() lab.Kind {
 			if err != nil {
 				return nil, errors.Join(err, built.Close())
 			}
-			return sandboxLab{network: built, tmp: tmp}, nil
+			return sandboxLab{network: built, tmp: tmp, keyring: keys}, nil
 		},
 	}
 }
@@ -79,16 +85,19 @@ func New(built *sandbox.Network) lab.Lab { return sandboxLab{network: built} }
 
 type sandboxLab struct {
 	network *sandbox.Network
-	tmp     *privatetmp.Dir // nil if the clusters use the /tmp of the host
+	tmp     *privatetmp.Dir  // nil if the clusters use the /tmp of the host
+	keyring *keyring.Keyring // may be nil
 
 	hasCaller bool // see CallerHost
 }
 
 func (l sandboxLab) Address(node int) string { return l.network.Address(node) }
-func (l sandboxLab) Network() lab.Network    { return network{l.network, l.network.Traffic().Stacking()} }
-func (l sandboxLab) Isolate(node int) error  { return l.network.Isolate(node) }
-func (l sandboxLab) Rejoin(node int) error   { return l.network.Rejoin(node) }
-func (l sandboxLab) Close() error            { return errors.Join(l.network.Close(), l.tmp.Close()) }
+func (l sandboxLab) Network() lab.Network {
+	return network{l.network, l.network.Traffic().Stacking(), l.keyring}
+}
+func (l sandboxLab) Isolate(node int) error { return l.network.Isolate(node) }
+func (l sandboxLab) Rejoin(node int) error  { return l.network.Rejoin(node) }
+func (l sandboxLab) Close() error           { return errors.Join(l.network.Close(), l.tmp.Close()) }
 
 // Tmp returns the /tmp of the clusters.
 func (l sandboxLab) Tmp() *privatetmp.Dir { return l.tmp }
@@ -103,11 +112,15 @@ func (l sandboxLab) NewCluster(server cluster.Server, configs []cluster.NodeConf
 	if named, ok := server.(aliased); ok {
 		aliases = named.Aliases()
 	}
-	needsNames := aliases != nil // other nodes also work on a host that lets no name server be set
-	if l.hasCaller && aliases == nil {
+	standIns := cluster.FactsOf(server).StandIns
+	needsNames := aliases != nil || len(standIns) > 0 // other nodes also work on a host that lets no name server be set
+	if (l.hasCaller || needsNames) && aliases == nil {
 		aliases = roleNames(configs)
 	}
-	machine, aliases := l.placeUnits(len(configs), aliases)
+	for node, s := range standIns {
+		aliases[node] = slices.Concat(aliases[node], s.Names)
+	}
+	machine, aliases := l.placeUnits(WithKeyring(l.network, l.keyring, server, configs, l.hasCaller), len(configs), aliases)
 	if err := l.network.Grow(len(aliases)); err != nil {
 		return nil, err
 	}
@@ -129,8 +142,10 @@ func (l sandboxLab) NewCluster(server cluster.Server, configs []cluster.NodeConf
 	stopNames, err := l.network.ServeAliases(aliases)
 	if err == nil {
 		c.stopNames = stopNames
-	} else if needsNames {
-		return nil, errors.Join(err, nodes.Close(context.Background()))
+		c.closePorts, err = l.serveStandIns(standIns)
+	}
+	if err != nil && needsNames {
+		return nil, errors.Join(err, c.Close(context.Background()))
 	}
 	return c, nil
 }
@@ -140,13 +155,17 @@ type aliased interface{ Aliases() [][]string }
 
 type localCluster struct {
 	*cluster.Cluster
-	nodes     []lab.Node
-	tmp       *privatetmp.Dir
-	silencer  silence.Silencer
-	stopNames func() error
+	nodes      []lab.Node
+	tmp        *privatetmp.Dir
+	silencer   silence.Silencer
+	stopNames  func() error
+	closePorts func() // may be nil
 }
 
 func (c localCluster) Close(ctx context.Context) error {
+	if c.closePorts != nil {
+		defer c.closePorts()
+	}
 	return errors.Join(c.Cluster.Close(ctx), c.silencer.Reset(ctx), c.stopNames(), c.tmp.Reset())
 }
 

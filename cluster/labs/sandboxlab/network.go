@@ -10,6 +10,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/sandbox"
+	"chaosctl/internal/network/keyring"
 	"chaosctl/internal/stdlib/each"
 )
 
@@ -17,6 +18,7 @@ import (
 type network struct {
 	*sandbox.Network
 	traffic sandbox.Traffic // that it affects
+	keyring *keyring.Keyring
 }
 
 func (n network) Cut(ctx context.Context, links []lab.Link) (lab.Impairment, error) {

@@ -93,9 +93,13 @@ func (t Task) prepare() (p process, _ error) {
 	if err == nil {
 		err = t.attachAll(mounts)
 	}
+	var trusting []string
+	if err == nil {
+		trusting, err = t.trustVariables()
+	}
 	user, home, unknown := t.findUser(root)
 	p = process{
-		Args: t.Args, Env: lastValues(append([]string{"HOME=" + home}, t.Env...)), Dir: t.WorkingDir, Hostname: t.Hostname,
+		Args: t.Args, Env: lastValues(slices.Concat([]string{"HOME=" + home}, t.Env, trusting)), Dir: t.WorkingDir, Hostname: t.Hostname,
 		User: user, HasOneUser: procs.HasOneUser(), Ulimits: t.Ulimits,
 		DroppedCapabilities: t.DroppedCapabilities, NoNewPrivileges: t.NoNewPrivileges, Cgroups: t.Cgroups,
 	}

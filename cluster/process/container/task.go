@@ -100,7 +100,7 @@ func Program() cluster.Program {
 		t.Image = args[0]
 		t.Env = append(t.Env, slices.DeleteFunc(os.Environ(), func(entry string) bool {
 			name, _, _ := strings.Cut(entry, "=")
-			return name == "PATH" || name == taskVariable || name == lifecycle.HandoverVariable
+			return name == "PATH" || name == taskVariable || name == authorityVariable || name == lifecycle.HandoverVariable
 		})...)
 		if os.Getenv(assertionsVariable) != "" {
 			t.Env = append(t.Env, assertionsVariable+"="+assertionsFile)

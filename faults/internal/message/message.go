@@ -263,7 +263,7 @@ func (d disturbance) whyNoEffect(links map[proxy.Link]bool, earlier int64, facts
 	case messages == 0 && !d.ports.IsAll():
 		return fmt.Sprintf("no message was affected: the nodes have sent nothing to port %v on these links", d.ports)
 	case messages > 0 && d.settings.Kind == proxy.HTTPError:
-		return "no request was affected: during the fault, the nodes sent no matching HTTP/1 request without TLS on these links"
+		return "no request was affected: during the fault, the nodes sent no matching HTTP/1 request that the proxy could read on these links"
 	case facts[proxy.RequestsHeldInVain] > 0:
 		return fmt.Sprintf("no message was affected: %d requests were held, but no later one overtook them, as when nodes send one at a time",
 			facts[proxy.RequestsHeldInVain])

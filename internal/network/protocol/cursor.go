@@ -29,6 +29,9 @@ type cursor struct {
 	session  string
 	obstacle Obstacle // of all further requests
 
+	whyEncrypted    Obstacle // see Conversation.StayEncrypted
+	hiddenExchanges int      // of a handshake that the proxy has made
+
 	isInRequest bool // the earlier data of the client has ended within a request
 	owedTypes   mysqlOwedTypes
 }
@@ -51,7 +54,7 @@ func (c *cursor) decode(data []byte, read func(decoder, *cursor) bool) {
 // fallBack leaves the rest of the connection to exchanges. After decoded requests, their numbers would mean nothing.
 func (c *cursor) fallBack() {
 	if c.lastID == 0 {
-		c.decoder = &exchangeDecoder{}
+		c.decoder = &exchangeDecoder{count: c.hiddenExchanges}
 	} else {
 		c.decoder = &exchangeDecoder{count: numberedExchanges}
 	}

@@ -90,10 +90,7 @@ func (d *mysqlDecoder) handleStartup(c *cursor, fields mysqlFields) bool {
 	case !d.has(mysqlProtocol41):
 		return false
 	case d.has(mysqlSSL): // the ClientHello follows at once, so this begins the first exchange
-		c.obstacle = encrypted
-		next := &tlsDecoder{}
-		next.reportSent(c)
-		c.decoder = next
+		c.encrypt(0).reportSent(c)
 	default:
 		d.send(c, statement{name: "startup", effect: setsUp}, mysqlAwaitsLogin)
 	}

@@ -5,8 +5,13 @@ import "fmt"
 // Obstacle is a reason why a request lacks its proper name. The zero value is none.
 type Obstacle int
 
+// The obstacles. The exported ones are reasons for Conversation.StayEncrypted.
 const (
 	encrypted Obstacle = iota + 1
+	Pinned
+	ClientCertificate
+	UnknownCaller
+	UnknownKey
 	compressed
 	tooManyPending
 	longQuery
@@ -17,9 +22,20 @@ const (
 
 // String names the obstacle and its remedy.
 func (o Obstacle) String() string {
+	const hidden, orExchange = "TLS hides the names of requests", `, or aim at an exchange such as "exchange 3"`
+	const turnOff = "turn it off for the test (sslmode=disable in PostgreSQL, --ssl-mode=DISABLED or sslMode=DISABLED in MySQL)"
 	switch o {
 	case encrypted:
-		return `TLS hides the names of requests: turn it off for the test, as with sslmode=disable, or aim at an exchange such as "exchange 3"`
+		return hidden + ": " + turnOff + orExchange
+	case Pinned:
+		return hidden + ", because the caller pins its server's certificate: let it take that from SSL_CERT_FILE or NODE_EXTRA_CA_CERTS" + orExchange
+	case ClientCertificate:
+		return hidden + ", because the server asks for a client certificate: turn that off for the test" + orExchange
+	case UnknownCaller:
+		return hidden + ", because the caller may pin its server's certificate: if it does not, give the called role decrypt: true" + orExchange
+	case UnknownKey:
+		return hidden + ", because a login may be bound to the channel, and the server's key was not found: keep it in the node's folder, " +
+			turnOff + orExchange
 	case compressed:
 		return "compression hides the names of requests: turn it off in the client of MySQL or MongoDB"
 	case tooManyPending:

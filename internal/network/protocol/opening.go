@@ -14,10 +14,13 @@ type opening struct {
 	data     []byte
 	isServer bool
 	isOver   bool
+
+	hasClientSent bool
 }
 
 // observe precedes the decoding of some data.
 func (o *opening) observe(c *cursor, data []byte, isServer bool) {
+	o.hasClientSent = o.hasClientSent || !isServer
 	earlier := o.data
 	o.isOver = o.isOver || len(earlier) == openingSize || len(earlier) > 0 && o.isServer != isServer
 	if o.isOver {

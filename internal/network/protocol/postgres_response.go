@@ -105,8 +105,7 @@ func (d *postgresDecoder) readNegotiation(c *cursor) bool {
 	switch c.take(1)[0] {
 	case 'N':
 	case 'S', 'G':
-		c.obstacle = encrypted
-		c.decoder = &tlsDecoder{}
+		c.encrypt(0)
 	default:
 		return false
 	}

@@ -144,7 +144,6 @@ func (d *smtpDecoder) endCall(c *cursor, call smtpCall, status Status) {
 	case call.verb == "DATA" && len(d.pending) == 0: // if the server has refused the command itself, no mail follows
 		d.content = nil
 	case call.verb == "STARTTLS" && status == OK:
-		c.obstacle = encrypted
-		c.decoder = &exchangeDecoder{count: c.lastID} // in step with the exchanges of KeepsExchanges
+		c.encrypt(c.lastID) // in step with the exchanges of KeepsExchanges
 	}
 }

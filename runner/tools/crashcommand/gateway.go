@@ -11,6 +11,7 @@ import (
 	"chaosctl/cluster/hook/confine"
 	"chaosctl/cluster/sqlstate"
 	"chaosctl/faults/proxy"
+	"chaosctl/internal/network/keyring"
 	"chaosctl/internal/stdlib/each"
 	"chaosctl/internal/stdlib/wait"
 	"chaosctl/runner/tools/up"
@@ -22,7 +23,24 @@ const commandNode = -1
 // gateway is the confine.Gateway to the nodes of a cluster.
 type gateway struct {
 	cluster up.Saved
+	keyring *keyring.Keyring
 	current atomic.Pointer[passage]
+}
+
+func newGateway(cluster up.Saved) (*gateway, error) {
+	keys, err := keyring.New(nil)
+	if err != nil {
+		return nil, err
+	}
+	keys.Begin(func(_, to int) keyring.Mode {
+		if cluster.KeyPlaces[to] == nil {
+			return keyring.Never
+		}
+		return keyring.IfSafe
+	}, cluster.KeyPlaces)
+	g := &gateway{cluster: cluster, keyring: keys}
+	g.open(nil)
+	return g, nil
 }
 
 // passage carries the connections of one run.
@@ -34,7 +52,7 @@ type passage struct {
 
 // open precedes each run. The observer may be nil.
 func (g *gateway) open(observer proxy.Observer) *passage {
-	p := &passage{proxy: proxy.Proxy{Observer: observer}}
+	p := &passage{proxy: proxy.Proxy{Observer: observer, Keyring: g.keyring}}
 	g.current.Store(p)
 	return p
 }

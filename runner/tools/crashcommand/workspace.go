@@ -86,8 +86,9 @@ func newWorkspace(t Task) (w *workspace, err error) {
 	w.ignored = slices.Concat(each.Map(t.Ignored, w.patternsOf)...)
 	border.Allowed = slices.Concat(t.AllowedServers, t.Allowed) // a socket may appear only later
 	if t.Cluster != nil {
-		w.gateway = &gateway{cluster: *t.Cluster}
-		w.gateway.open(nil)
+		if w.gateway, err = newGateway(*t.Cluster); err != nil {
+			return nil, err
+		}
 		border.Gateway = w.gateway
 		own = append(own, t.Cluster.Env...)
 	}

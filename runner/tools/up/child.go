@@ -21,6 +21,7 @@ import (
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/linux/privatetmp"
+	"chaosctl/internal/network/keyring"
 	"chaosctl/internal/network/portguard"
 	"chaosctl/internal/stdlib/wait"
 	"chaosctl/runner"
@@ -102,6 +103,7 @@ type host struct {
 	caller   *caller
 	callers  *callers.Registry
 	follower portFollower
+	keyring  *keyring.Keyring // may be nil
 }
 
 // inheritFiles takes child.Options.Files, and keeps them from the nodes.
@@ -207,6 +209,9 @@ func (h *host) newSession(ctx context.Context, catalog *live.Catalog, opened lab
 	if err != nil {
 		return nil, err
 	}
+	if provider, ok := b.Lab.Network().(keyring.Provider); ok {
+		h.keyring = provider.Keyring()
+	}
 	h.callers = callers.New(h.caller.do)
 	config := live.Config{
 		Blueprint: b, Catalog: catalog, Settings: c.Settings, Dir: h.Dir, Logs: privatetmp.OnHost(h.Logs), Loopback: h.Loopback,
@@ -231,16 +236,21 @@ func (h *host) runCommand(ctx context.Context, nodes api.Cluster, targets, env [
 		return nil
 	}
 	cmd := h.Command.build(h.streams)
-	env = append(env, proxyExceptions(cmd.Env, nodes)...)
+	env = append(env, proxyExceptions(cmd.Env, nodes, cluster.FactsOf(session.Server()))...)
 	routes := routesOf(session, nodes, h.isServedFromOutside())
 	if h.Saves {
-		return h.serve(ctx, describeSaved(session, nodes, routes, env))
+		return h.serve(ctx, describeSaved(session, nodes, routes, env, h.keyring))
 	}
 	if h.Serves {
 		return h.serve(ctx, describeServed(routes, append(defaultServerVariables(session, h.Dir), env...)))
 	}
 	cmd.Env = slices.Concat(cmd.Env, env)
 	cmd.Env = append(cmd.Env, clientVariables(cmd.Env, h.Dir)...)
+	if h.keyring != nil {
+		if err := h.keyring.Prepare(len(nodes.Nodes), cmd); err != nil {
+			return err
+		}
+	}
 	refused, err := h.startCommand(ctx, cmd, session, nodes, routes)
 	if err != nil {
 		return fmt.Errorf("run the command: %w", err)

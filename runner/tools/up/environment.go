@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/cluster"
 	"chaosctl/cluster/sqlstate"
 	"chaosctl/internal/linux/userenv"
 	"chaosctl/internal/stdlib/each"
@@ -60,7 +61,7 @@ func defaultServerVariables(session *live.Session, dir string) (env []string) {
 }
 
 // proxyExceptions keeps the connections to the nodes from the user's HTTP proxy.
-func proxyExceptions(user userenv.Environment, c api.Cluster) []string {
+func proxyExceptions(user userenv.Environment, c api.Cluster, facts cluster.Facts) []string {
 	excepted := cmp.Or(user.Get("no_proxy"), user.Get("NO_PROXY"))
 	if excepted == "*" || !slices.ContainsFunc(user, regexp.MustCompile(`^(?i)(https?|all)_proxy=.`).MatchString) {
 		return nil
@@ -70,6 +71,9 @@ func proxyExceptions(user userenv.Environment, c api.Cluster) []string {
 		direct = append(direct, n.Host)
 		if i == 0 || c.Nodes[i-1].Role != n.Role {
 			direct = append(direct, n.Role)
+			for _, name := range facts.StandIns[i].Names {
+				direct = append(direct, strings.TrimPrefix(name, "*"))
+			}
 		}
 	}
 	return []string{list("no_proxy", ",", direct...), list("NO_PROXY", ",", direct...)}

@@ -6,6 +6,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"chaosctl/cluster"
 	"chaosctl/internal/linux/userenv"
 	"chaosctl/runner/tools/up/api"
 )
@@ -21,7 +22,7 @@ func TestEnvironment(t *testing.T) {
 	user := []string{"PYTHONPATH=src", "HTTP_PROXY=proxy", "NO_PROXY=mine", "CHAOS_URL=outer"}
 	user = append(user, "DATABASE_URL=production")
 	ofCluster := clusterVariables(nodes, "inner", []string{"DATABASE_URL=described"})
-	env := userenv.Environment(slices.Concat(user, ofCluster, proxyExceptions(user, nodes), clientVariables(user, "/dir")))
+	env := userenv.Environment(slices.Concat(user, ofCluster, proxyExceptions(user, nodes, cluster.Facts{}), clientVariables(user, "/dir")))
 	for name, want := range map[string]string{
 		"CHAOS_URL":              "inner",
 		"CHAOS_ADDRESS":          "b:1",

@@ -4,10 +4,12 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"maps"
 	"os"
 	"strings"
 
 	"chaosctl/cluster/sqlstate"
+	"chaosctl/internal/network/keyring"
 	"chaosctl/runner/tools/up/api"
 	"chaosctl/runner/tools/up/live"
 )
@@ -19,6 +21,7 @@ type Saved struct {
 	Addresses []string // of the main port of each node; empty for a node without one
 	Routes    Routes
 	Servers   []sqlstate.Server
+	KeyPlaces map[int][]string // as in keyring.Keyring.Places, for the nodes whose TLS may be ended
 }
 
 // WithSaved starts the cluster, prepared for no fault, and ends it after a function has returned. The options need only Executable and
@@ -58,8 +61,12 @@ func (p *Plan) WithSaved(ctx context.Context, o Options, use func(Saved) error) 
 // WithoutFaults prepares the nodes for no fault, so that they run at full speed. Call it before Preflight.
 func (p *Plan) WithoutFaults() { p.catalog.RefuseAll("this cluster only holds the data of a command") }
 
-func describeSaved(session *live.Session, nodes api.Cluster, routes Routes, env []string) Saved {
+func describeSaved(session *live.Session, nodes api.Cluster, routes Routes, env []string, keys *keyring.Keyring) Saved {
 	saved := Saved{Routes: routes, Servers: session.SQLServers()}
+	if keys != nil {
+		saved.KeyPlaces = keys.Places()
+		maps.DeleteFunc(saved.KeyPlaces, func(node int, _ []string) bool { return keys.Mode(len(nodes.Nodes), node) == keyring.Never })
+	}
 	for _, entry := range env {
 		if url, isURL := strings.CutPrefix(entry, api.URLVariable+"="); isURL {
 			saved.API = api.Client(url)

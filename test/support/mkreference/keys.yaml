@@ -93,6 +93,8 @@
     - [system, "", "`postgres`, `mariadb`, `mysql`, `redis`, `rabbitmq` or `nats`: a new instance of the installed server, in place of `command`; `smtp`: a mail server"]
     - [settings, "", "settings of that server, by their names"]
     - [external, "`false`", "a mock of a third party, which gets only faults on its links"]
+    - [public_names, "", "[host names](tls.md#public-names) for which the role stands in, such as `api.stripe.com`"]
+    - [decrypt, "unless a caller would notice", "the proxy [ends TLS](tls.md#when-the-proxy-ends-tls) on the links to this role"]
 
 - title: compose
   path: compose
@@ -146,7 +148,7 @@
   intro: |
     `true` adds a fault to the search and to `--fault all`, and `false` forbids it. See [Descriptions](descriptions.md).
   keys:
-    - [http, "", "nodes send each other HTTP/1 without TLS, so `http_error` applies"]
+    - [http, "", "nodes send each other HTTP/1 that the proxy can read, so `http_error` applies"]
     - [names, "", "nodes keep resolving each other's host names, so `dns_error` applies"]
 
 - title: log

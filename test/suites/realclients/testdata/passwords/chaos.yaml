@@ -1,0 +1,3 @@
+name: passwords
+roles:
+  db: {system: mysql, setup: sh -c 'mysql <"$0"' users.sql}
