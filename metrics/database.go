@@ -6,12 +6,19 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/internal/input/clip"
 	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/history"
 )
 
 // AllOrNothingCheck is the checker that judges a DatabaseComparison.
 const AllOrNothingCheck = "all_or_nothing"
+
+// SignatureOfEffect returns the signature with which an effect fails its cycle, such as "half done: signup".
+func SignatureOfEffect(e history.Effect) Signature {
+	const maxOperation = 64
+	return Signature(string(e.Kind()) + ": " + clip.Line(e.Operation, maxOperation))
+}
 
 // DatabaseComparison says how the changes of operations under faults have differed from their undisturbed ones.
 type DatabaseComparison struct {

@@ -86,6 +86,9 @@ func (s Symptom) interruptedBy(i Interruption) Symptom {
 		s.Operation = failure.Operation(i.Operation)
 		s.Title = s.Operation + failure.Breaks + s.Checker
 	}
+	if s.Checker == AllOrNothingCheck && i.Operation != "" {
+		s.Operation = failure.Operation(i.Operation)
+	}
 	s.Title += " " + i.String()
 	s.Request = failure.Request(i.Request)
 	return s.withoutAge()

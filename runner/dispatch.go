@@ -172,6 +172,13 @@ func (r *run) receive(ctx context.Context, d delivery) error {
 			return r.options.Handle(e)
 		}
 		return nil
+	case d.Type == event.RoundStalled && d.from.search != nil:
+		d.from.hasHandedOver = true
+		d.from.search.takeOver(d.Event, d.from.Last)
+		return nil
+	case d.Type == event.RoundLeftOpen && d.from.search != nil:
+		d.from.search.leaveOpen(d.Event)
+		return nil
 	case d.from.trial == nil:
 		return r.handle(d.Event)
 	case d.Type == event.ShardStopped && d.StopReason.Code == event.HealUnproven:
@@ -186,11 +193,11 @@ func (r *run) replace(ctx context.Context, ended *try, next int) error {
 	r.running--
 	ended.hasEnded = true
 	switch {
-	case ended.IsShared: // its source plans the rest again
+	case ended.IsShared, ended.hasHandedOver: // its source plans the rest again
 	case ended.trial != nil:
 		ended.trial.running--
-	case ended.giveBack != nil && r.results.hasFailed[cycleID{cycle: next - 1}]:
-		ended.giveBack(next, ended.Last)
+	case ended.search != nil && r.results.hasFailed[cycleID{cycle: next - 1}]:
+		ended.search.takeBack(next, ended.Last)
 	case !ended.SeedLoss && ended.continues(next-1): // after a death, a failure, or a cluster that did not start
 		ended.First = next
 		r.unfinished.submit(ended.Shard)

@@ -28,9 +28,10 @@ type headroom struct {
 	busy float64 // seconds of all processors until then
 	load float64 // busy processors, as a moving average
 
-	starts  map[*try]int // how often each try has begun its current cycle
-	perCore int          // the most clusters; 0 for maxClustersPerCore
-	ceiling int          // of the clusters, while a cycle runs again; else 0
+	starts  map[*try]int  // how often each try has begun its current cycle
+	perCore int           // the most clusters, apart from those in solo; 0 for maxClustersPerCore
+	solo    map[*try]bool // the tries in whose current cycle one operation runs at a time
+	ceiling int           // of the clusters, while a cycle runs again; else 0
 
 	// An application that starts may mostly wait, and does not yet show the load that it will cause. With awaitsStarts, no cluster
 	// is added meanwhile.
@@ -40,13 +41,22 @@ type headroom struct {
 	awaitsControl bool // the verdict needs the control for losses, so that may exceed the most clusters
 }
 
-func newHeadroom() *headroom { return &headroom{starts: map[*try]int{}, hasStarted: map[*try]bool{}} }
+func newHeadroom() *headroom {
+	return &headroom{starts: map[*try]int{}, solo: map[*try]bool{}, hasStarted: map[*try]bool{}}
+}
 
 // observe halves the number of clusters while a cycle runs again, because the others may have made it miss a time limit.
 // A service that starts slowly gets one cluster for each processor: its restarts would starve further ones, and each would pay a start.
+// The clusters of the sweep come on top, because they mostly wait.
 func (h *headroom) observe(d delivery, running int) {
 	if d.Record != nil && d.Record.Profile != nil && d.Record.Profile.Survey.StartsSlowly() {
 		h.perCore = 1
+	}
+	if d.hasEnded || d.Type == event.StageStarted && d.Stage == "start" {
+		delete(h.solo, d.from)
+		if !d.hasEnded && h.awaitsStarts && d.from.isSolo(d.Cycle) {
+			h.solo[d.from] = true
+		}
 	}
 	switch {
 	case d.hasEnded, d.Type == event.StageStarted && d.Stage == "start":
@@ -89,7 +99,7 @@ func (h *headroom) update(now time.Time, busy float64, running, processors int) 
 	if h.awaitsStarts && running-len(h.hasStarted) >= max(1, processors/2) {
 		return false
 	}
-	most := cmp.Or(h.perCore, maxClustersPerCore) * processors
+	most := min(cmp.Or(h.perCore, maxClustersPerCore)*processors+len(h.solo), maxClustersPerCore*processors)
 	if h.awaitsControl {
 		most++
 	}

@@ -188,8 +188,14 @@ func (s Shard) run(ctx context.Context, parent *child.Parent, r *cycle.Runner, r
 		r.Emit(event.Event{Type: event.SeededLossChecked, SeededLoss: &loss})
 		return
 	}
-	r.Continues = s.continues
-	for number := s.First; r.HasCluster() || ctx.Err() == nil && (number == s.First || s.continues(number-1)); number++ {
+	var isLastCycle atomic.Bool // it has handed the later ones back, or they would meet the damage that it has left open
+	emit := r.Emit
+	r.Emit = func(e event.Event) {
+		isLastCycle.CompareAndSwap(false, e.Type == event.RoundStalled || e.Type == event.RoundLeftOpen)
+		emit(e)
+	}
+	r.Continues = func(number int) bool { return !isLastCycle.Load() && s.continues(number) }
+	for number := s.First; r.HasCluster() || ctx.Err() == nil && (number == s.First || r.Continues(number-1)); number++ {
 		r.Try = s.tryOf(number)
 		var result cycle.Result
 		if r.Schedule.CrashPoints > 0 {
@@ -212,7 +218,6 @@ func (s Shard) run(ctx context.Context, parent *child.Parent, r *cycle.Runner, r
 				break
 			}
 			s.receiveSequel(ctx, parent, r)
-			r.Continues = s.continues // the earlier method value has a copy of the shard without its sequel
 		}
 	}
 	if ctx.Err() != nil {

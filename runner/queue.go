@@ -14,9 +14,9 @@ import (
 type try struct {
 	Shard
 	trial *Trial // gets the results in place of the campaign; nil for cycles of the campaign
-	// giveBack returns the cycles from a number on to their source, after the cluster has ended. If it is nil, they get a new one.
-	giveBack func(first, last int)
-	hasEnded bool
+
+	hasHandedOver bool // its later cycles have returned to the search
+	hasEnded      bool
 }
 
 // source decides which tries run next. Sources compose, as in pkg/fuzzer/queue of syzkaller. One goroutine uses all of them.

@@ -8,6 +8,7 @@ import (
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/profile"
+	"chaosctl/runner/event"
 	"chaosctl/runner/search"
 )
 
@@ -78,16 +79,30 @@ func (s *searchSource) next() *try {
 	if cycles[0].Observes == profile.Operations && mayContinue {
 		s.awaitSequel(&shard, cycles[0])
 	}
-	t := &try{Shard: shard}
-	if s.isLocal && s.plan.Cycles == MaxCycles { // otherwise their numbers are needed
-		t.giveBack = s.giveBack
+	if s.takesBack() {
+		shard.search = s
 	}
-	return t
+	return &try{Shard: shard}
 }
 
-// giveBack lets the generator choose again after a failure. The rest of a failed chain then comes before the cycles that were queued
+// takesBack reports whether the numbers of cycles may stay unused.
+func (s *searchSource) takesBack() bool { return s.isLocal && s.plan.Cycles == MaxCycles }
+
+// takeOver takes back all that follows a stalled round on its cluster.
+func (s *searchSource) takeOver(e event.Event, last int) {
+	c := s.open[e.Cycle]
+	c.Cycle = s.generator.Stall(c.Cycle, e.Cycle, e.FaultWindow.ID, e.Damage)
+	s.open[e.Cycle] = c
+	s.takeBack(e.Cycle+1, last)
+}
+
+func (s *searchSource) leaveOpen(e event.Event) {
+	s.open[e.Cycle].LeaveOpen(e.Cycle, e.FaultWindow.ID, e.Damage)
+}
+
+// takeBack lets the generator choose again after a failure. The rest of a failed chain then comes before the cycles that were queued
 // behind it.
-func (s *searchSource) giveBack(first, last int) {
+func (s *searchSource) takeBack(first, last int) {
 	for number := first; number <= last; number++ {
 		s.open[number].Cancel()
 		delete(s.open, number)
@@ -102,6 +117,8 @@ func (s *searchSource) isSweeping() bool {
 func (s *searchSource) begin(first int, cycles []search.Cycle) generatedCycles {
 	numbered := generatedCycles{Generated: map[int]string{}, Baselines: s.baselines}
 	numbered.Limits = map[int]time.Duration{}
+	numbered.StallTimes = map[int]time.Duration{}
+	numbered.LeftOpen = map[int][]metrics.Signature{}
 	numbered.Reserves = map[int]time.Duration{}
 	for i, c := range cycles {
 		number := first + i
@@ -109,6 +126,12 @@ func (s *searchSource) begin(first int, cycles []search.Cycle) generatedCycles {
 		s.open[number] = openCycle{c, s.plan.parseGenerated(c.Schedule).String()}
 		if c.Limit > 0 {
 			numbered.Limits[number] = c.Limit
+		}
+		if len(c.LeftOpen) > 0 && s.takesBack() {
+			numbered.LeftOpen[number] = c.LeftOpen
+		}
+		if c.StallTime > 0 && s.isElastic && s.takesBack() {
+			numbered.StallTimes[number] = c.StallTime
 		}
 		if s.testsDurability && s.limit.reserved > 0 { // without that test, the control would be of no use
 			numbered.Reserves[number] = s.limit.reserved

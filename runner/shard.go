@@ -56,6 +56,8 @@ type Shard struct {
 
 	plan   *Plan
 	sequel *sequel // in the parent of a shard that awaits one
+	// search takes back the cycles that the cluster does not reach. If it is nil, they get a new one.
+	search *searchSource
 }
 
 // shard returns a shard with one cycle of a schedule. It gets its index when it is launched.
@@ -125,7 +127,9 @@ func (s Shard) tryOf(number int) cycle.Try {
 		t.Deadline = s.lastStart(number)
 	}
 	t.LoadLimit = s.Limits[number]
+	t.StallTime = s.StallTimes[number]
 	t.Baselines = s.Baselines
+	t.LeftOpen = s.LeftOpen[number]
 	t.Later = s.schedulesAfter(number)
 	return t
 }
@@ -154,6 +158,15 @@ func (s Shard) scheduleOf(number int) schedule.Schedule {
 		return s.plan.Schedules[slices.Index(s.plan.Faults, s.Fault)]
 	}
 	return s.plan.parseGenerated(text)
+}
+
+// isSolo reports whether a generated cycle begins with a round in which one operation runs alone.
+func (s Shard) isSolo(number int) bool {
+	if _, isGenerated := s.Generated[number]; !isGenerated {
+		return false
+	}
+	rounds := s.scheduleOf(number).Rounds
+	return len(rounds) > 0 && rounds[0].Operation() != ""
 }
 
 func (p *Plan) parseGenerated(text string) schedule.Schedule {

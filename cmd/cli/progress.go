@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strconv"
@@ -150,6 +151,8 @@ func (p *progress) handle(e event.Event) {
 		}
 	case event.ControlStarted:
 		p.printLocked("control=" + strconv.Quote(e.Message))
+	case event.RoundOverdue:
+		p.printLocked(fmt.Sprintf("suspect=%d symptom=%q fault=%q", e.Cycle, cmp.Or(e.Damage, "no recovery"), e.FaultWindow.Fault))
 	case event.ShardDied:
 		p.printLocked("shard_died=" + strconv.Quote(e.Error))
 	}

@@ -33,7 +33,7 @@ func allOrNothing(x *Cycle) metrics.Finding {
 		difference := metrics.NewDatabaseDifference(x.History, e)
 		f := failSeenAt(e.Ended, []int{e.Index}, clip.Line(difference.String(), maxDefinition))
 		f.Title = operation + " is " + string(e.Kind())
-		f.Signature = metrics.Signature(string(e.Kind()) + ": " + operation)
+		f.Signature = metrics.SignatureOfEffect(e)
 		return f
 	}
 	if d.Compared == 0 {

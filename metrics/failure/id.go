@@ -56,7 +56,7 @@ func (s Scope) Heading(title string) string {
 	case FaultyDisk:
 		words = append(words, "after a disk fault")
 	}
-	if s.Operation != "" && s.Operation != AllOperations && !strings.HasPrefix(title, s.Operation+Breaks) {
+	if s.Operation != "" && s.Operation != AllOperations && !strings.HasPrefix(title, s.Operation+" ") {
 		words = append(words, "operation: "+s.Operation)
 	}
 	if len(words) == 0 || title == "" {

@@ -146,7 +146,10 @@ const minRestarts = 3
 func (h *History) ReliesOnRestartUntil(w FaultWindow, node int) time.Duration {
 	role := h.Roles.Of(node)
 	isOfOtherGroup := func(other int) bool { return !role.CanReplace(h.Roles.Of(other)) }
-	if !role.Restarts || w.InjectStarted == Never || (w.Killed || w.Restarted) && !slices.ContainsFunc(w.Nodes, isOfOtherGroup) {
+	if !role.Restarts {
+		return h.mayGiveUpStartUntil(w, node)
+	}
+	if w.InjectStarted == Never || (w.Killed || w.Restarted) && !slices.ContainsFunc(w.Nodes, isOfOtherGroup) {
 		return Never
 	}
 	restarts := 0
@@ -159,6 +162,26 @@ func (h *History) ReliesOnRestartUntil(w FaultWindow, node int) time.Duration {
 		}
 	}
 	return Unbounded
+}
+
+// mayGiveUpStartUntil returns until when a node may exit because a fault has hit a request of its start, or Never. Failing fast is a
+// correct response to that. A worker may count as ready long before its start is over.
+func (h *History) mayGiveUpStartUntil(w FaultWindow, node int) time.Duration {
+	isHit := slices.ContainsFunc(w.Requests, func(hit RequestHit) bool { return hit.From == node })
+	isHinderedStart := func(r Restart) bool {
+		isUnderFault := r.Node == node && w.InjectStarted <= r.Started && r.Started < w.HealStarted
+		return isUnderFault && (r.Ready == Never || !h.Roles.Of(node).Serves)
+	}
+	if !isHit || w.Killed || w.Restarted || !w.HasInterval() || !slices.ContainsFunc(h.Restarts, isHinderedStart) {
+		return Never
+	}
+	until := w.HealStarted + cmp.Or(h.Expectations.MaxRecovery, h.Expectations.SettleLimit)
+	for _, r := range h.Restarts {
+		if r.Node == node && r.Started > w.HealStarted {
+			until = min(until, r.Started)
+		}
+	}
+	return until
 }
 
 // recoveryDeadline returns when the nodes of a fault had to serve one that uses them.

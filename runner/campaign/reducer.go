@@ -41,6 +41,7 @@ type reducer struct {
 	facts     map[metrics.Signature]*requestFacts
 
 	controlled []failure.ID // the known failures that have had their control
+	confirmed  []failure.ID // the failures that have had a trial during the sweep
 
 	causeBudget, budget time.Duration // the latter is for minimizing
 }
@@ -173,11 +174,16 @@ func (j *reduction) reduce(all []*occurrence) {
 }
 
 // confirm runs the guilty round of each failure on a new cluster. That is all that its reproducer needs. The diagnosis finds these
-// cycles in j.cycles, even if the search has no time left for it.
+// cycles in j.cycles, even if the search has no time left for it. The same failure at a further request of its operation can wait.
 func (j *reduction) confirm(all []*occurrence) {
 	for _, o := range all {
 		o.hasBegun = true
 		j.data.pin(o.record)
+		id := o.symptom.ID()
+		if slices.ContainsFunc(j.confirmed, func(other failure.ID) bool { return id.Is(other, failure.Alike|failure.OtherRequest) }) {
+			continue
+		}
+		j.confirmed = append(j.confirmed, id)
 		f, err := newFailure(j.plan, o.record, o.symptom)
 		limit := min(j.causeBudget, causeLimit, time.Until(j.deadline))
 		if err != nil || limit < timeToFail(o.record) { // the diagnosis reports the error

@@ -46,11 +46,16 @@ func (b *Bursts) SendAlone(ctx context.Context, name string, giveUp <-chan struc
 	})
 	b.addResult(op)
 	if isExpectedRefusal && !slices.Contains(b.config.Workload.Operations, name) {
-		b.mu.Lock()
-		defer b.mu.Unlock()
-		b.soloClient = b.takeClient()
+		b.ReplaceSoloClient()
 	}
 	return op, true
+}
+
+// ReplaceSoloClient lets another user run the operations that run alone.
+func (b *Bursts) ReplaceSoloClient() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.soloClient = b.takeClient()
 }
 
 // SendExtra is SendAlone beyond the planned operations. It also runs while those are held.

@@ -27,6 +27,8 @@ type chain struct {
 	survey    *surveyor
 	database  *databaseObserver
 	providers *providerObserver
+	stall     *stallWatch
+	requests  *requestLog
 
 	solo  soloRounds
 	began time.Time // when the first round began; the time of later waits for recovery counts too
@@ -72,12 +74,15 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 				return progress{next: at.next}, nil
 			}
 		}
+		followsSolo := at.skipsRecovery && c.solo.last != ""
+		endWatch := c.stall.begin("")
 		isServing := c.beginRound(ctx, bursts, at.next, earlierWindows)
+		isDamaged := followsSolo && isServing && !c.isUndamaged(ctx, bursts)
+		endWatch()
 		if at.skipsRecovery && !isServing { // another restart could end the outage before the liveness check has proven it
 			return c.afterOutage(at), nil
 		}
-		followsSolo := at.skipsRecovery && c.solo.last != ""
-		if followsSolo && !c.isUndamaged(ctx, bursts) {
+		if isDamaged {
 			// The service has just served. Further operations would get no time for their work, and so count as lost too.
 			return progress{next: len(c.plan.Schedule.Rounds), skipsRecovery: c.audit.hasViolation()}, nil
 		}
@@ -87,6 +92,9 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 		if followsSolo {
 			c.clear(soloWindows)
 		}
+		if c.stall.hasHandedOver.Load() {
+			return progress{next: len(c.plan.Schedule.Rounds)}, nil
+		}
 		soloWindows = c.countWindows()
 		err := c.database.observe(ctx, c.plan.Schedule.Rounds[at.next], func(ctx context.Context) error {
 			return c.faults.runRound(ctx, at.next, roundLoad{part: part, probes: probes, bursts: bursts})
@@ -95,7 +103,8 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 		if err == nil && c.database.endsCycle() {
 			return progress{next: len(c.plan.Schedule.Rounds)}, nil
 		}
-		at = progress{next: at.next + 1, skipsRecovery: c.plan.skipsRecoveryAfter(at.next) && !c.mustSettle(earlierWindows)}
+		hasBrokenWorker := err == nil && !c.meetHitWorker(ctx, bursts)
+		at = progress{next: at.next + 1, skipsRecovery: c.plan.skipsRecoveryAfter(at.next) && !c.mustSettle(earlierWindows) && !hasBrokenWorker}
 		if err != nil || !at.skipsRecovery || c.hasNodeDown() {
 			return at, err
 		}

@@ -78,14 +78,16 @@ func newCycle(p *plan, d *deployment, past *pastCycles) *cycle {
 		scope: s, logs: c.logs, attached: c.attached, duty: duty, liveness: c.liveness, cleanup: c.cleanup,
 		guard: c.guard, prepared: d.faults, operator: diskOperator{scope: s},
 	}
+	stall := &stallWatch{plan: p, rec: rec}
 	database := &databaseObserver{
-		scope: s, load: c.load, audit: c.audit, work: c.work, requests: c.requests, isAttached: isAttached,
+		scope: s, load: c.load, audit: c.audit, work: c.work, requests: c.requests, stall: stall, isAttached: isAttached,
 		knowledge: &past.effects, cluster: &d.compared,
 	}
 	c.providers = &providerObserver{scope: s, load: c.load, audit: c.audit, requests: c.requests, database: database}
 	survey := &surveyor{plan: p, rec: rec, load: c.load, work: c.work, profile: c.profile, database: database}
 	c.chain = &chain{
 		scope: s, faults: c.faults, audit: c.audit, work: c.work, guard: c.guard, survey: survey, database: database, providers: c.providers,
+		stall: stall, requests: c.requests,
 	}
 	c.restarter = &restarter{scope: s, observer: c.observer, cleanup: c.cleanup, past: past}
 	c.settler = &settler{

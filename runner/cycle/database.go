@@ -32,6 +32,7 @@ type databaseObserver struct {
 	audit      *audit
 	work       *workChecker
 	requests   *requestLog
+	stall      *stallWatch
 	isAttached bool
 	knowledge  *effects.Knowledge
 	cluster    *effects.Cluster
@@ -75,7 +76,11 @@ func (d *databaseObserver) open(bursts *clients.Bursts) {
 }
 
 func (d *databaseObserver) configOf(app application.Server) effects.Config {
-	config := effects.Config{Patience: d.plan.Settings.RecoveryLimit(), IsOver: d.plan.isOverdue}
+	config := effects.Config{Patience: d.plan.Settings.RecoveryLimit(), LeavesOpen: d.stall.leavesOpen, BeginProof: d.stall.beginProof}
+	config.IsOver = func() (isOver bool) {
+		d.rec.withHistory(func(*history.History) { isOver = d.plan.isOverdue() || d.nodes.hasUnexplainedExit() })
+		return isOver
+	}
 	for _, o := range app.Operations() {
 		if o.IsRead {
 			config.Reads = append(config.Reads, o.Name)
@@ -168,9 +173,40 @@ func (d *databaseObserver) observe(ctx context.Context, round schedule.Round, ru
 		return err
 	}
 	if windows[0].Effective { // otherwise its operations count as undisturbed
-		d.alone(ctx, func() { observed.End(ctx, windows[0].ID) })
+		d.alone(ctx, func() {
+			if observed.End(ctx, windows[0].ID) {
+				d.replaceBlockedUser(ctx, round.Operation())
+			}
+		})
+		d.excuseBlockedUser()
 	}
 	return nil
+}
+
+// replaceBlockedUser goes on with another user if the damage that a round has left open blocks its own. The cycle that judges that
+// damage also judges this consequence.
+func (d *databaseObserver) replaceBlockedUser(ctx context.Context, operation string) {
+	op := d.Send(ctx, operation)
+	if monitor := d.work.liveness.monitor; op.Outcome != history.OK && monitor != nil {
+		monitor.ExcuseUser(op.Process)
+		d.bursts.ReplaceSoloClient()
+		d.observer.Pause() // the first operation of a user may differ from the baseline
+	}
+}
+
+// excuseBlockedUser spares a search the second wait for a user whose retry has failed for the whole limit. Others must still be served.
+func (d *databaseObserver) excuseBlockedUser() {
+	monitor := d.work.liveness.monitor
+	if monitor == nil || !d.plan.Policy.EndsEarly {
+		return
+	}
+	for _, e := range d.observer.Result().Failing() {
+		for _, op := range (clients.Direct{Load: d.load.clients}).Ended(0) {
+			if op.Index == e.Index && e.Retry == history.RetryFailed {
+				monitor.ExcuseUser(op.Process)
+			}
+		}
+	}
 }
 
 func (d *databaseObserver) skip(round schedule.Round) {

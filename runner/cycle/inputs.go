@@ -100,6 +100,10 @@ type Try struct {
 	Deadline time.Time
 	// LoadLimit is the time after which a chain begins no further round; 0 for none. It needs a Deadline.
 	LoadLimit time.Duration
+	// StallTime is the wait after a round at which a chain hands its later rounds back; 0 for never. It needs a Deadline.
+	StallTime time.Duration
+	// LeftOpen has the signatures of the damage in the database that is neither awaited nor recorded, because other cycles judge it.
+	LeftOpen []metrics.Signature
 
 	experiment *Experiment // adds its stages to those of the schedule; may be nil
 }

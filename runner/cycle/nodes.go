@@ -223,9 +223,9 @@ func (s *nodeSet) killed() []int {
 }
 
 // awaitsRestart reports whether a node is down and waits for chaosctl to restart it. That applies to a role with "restarts", which may exit
-// while a fault takes another role away.
+// while a fault takes another role away, and to a node that has given up a disturbed start.
 func (s *nodeSet) awaitsRestart(node int) bool {
-	if !s.plan.System.Roles.Of(node).Restarts || s.isRunning(node) || s.supervisor(node) != nil {
+	if s.isRunning(node) || s.supervisor(node) != nil {
 		return false
 	}
 	return slices.ContainsFunc(s.rec.history.FaultWindows, func(w history.FaultWindow) bool {

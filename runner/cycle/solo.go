@@ -130,6 +130,35 @@ func (c *chain) trySoloAck(ctx context.Context, bursts *clients.Bursts, operatio
 	return isAcked
 }
 
+// meetHitWorker repeats the operation of the last round until the worker that its fault has hit takes one. It reports false if errors
+// come instead. The chain must then wait for a recovery.
+//
+// Suppose that two processes take turns, and a lost response leaves the first with a transaction that it never ends. The next operation
+// meets the second one and succeeds. Without a further one, the damage would show in the next round, whose fault would get the blame.
+func (c *chain) meetHitWorker(ctx context.Context, bursts *clients.Bursts) (isServing bool) {
+	const runsPerWorker = 3 // workers that are chosen at random miss the right one once in 20 times
+	if c.solo.last == "" || c.requests.proxy == nil || !c.lastFaultHadEffect() || c.hasNodeDown() {
+		return true
+	}
+	rotation := c.requests.proxy.Rotation()
+	limited, cancel := context.WithTimeout(ctx, c.work.liveness.shortWait())
+	defer cancel()
+	if rotation.Workers == 1 || !bursts.Rest(limited) {
+		return true
+	}
+	sinceError := rotation.Workers
+	for runs := 0; runs < runsPerWorker*rotation.Workers && limited.Err() == nil; runs++ {
+		sinceError++
+		if op := bursts.SendExtra(ctx, c.solo.last); op.IsServerError() {
+			sinceError = 0
+			wait.Sleep(limited, minSoloPause<<min(runs, 4))
+		} else if rotation.HasReturned() {
+			return true
+		}
+	}
+	return sinceError >= rotation.Workers
+}
+
 // clear marks the windows from a position on as harmless.
 func (c *chain) clear(from int) {
 	c.rec.withHistory(func(h *history.History) {

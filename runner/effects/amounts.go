@@ -55,7 +55,7 @@ func (r *Round) compareAmounts(ctx context.Context, c comparison, e history.Effe
 		}
 		return describe(twice)
 	}
-	if err := r.awaitEnd(ctx, c.subject, true, open); err != nil || open(r.settled) == "" {
+	if err := r.awaitEnd(ctx, c.subject, twice, open); err != nil || open(r.settled) == "" {
 		return e, err
 	}
 	return twice, nil

@@ -54,8 +54,12 @@ type Config struct {
 	// IsGuaranteed is set if each difference fails the cycle, and not only damage. Except has patterns for the tables and columns that may differ.
 	IsGuaranteed bool
 	Except       []string
-	// IsOver reports whether the search has no time left for a wait.
+	// IsOver reports whether a wait is of no use: the search has no time left, or a node has crashed.
 	IsOver func() bool
+	// LeavesOpen reports whether other rounds judge some damage. This one then gets no result.
+	LeavesOpen func(history.Effect) bool
+	// BeginProof is called before the first wait of a round for damage, and end when the round is over.
+	BeginProof func(history.Effect) (end func())
 }
 
 // Cluster is the state of an Observer that lasts as long as its cluster.

@@ -179,6 +179,8 @@ func TestHeartbeatIsLeftOut(t *testing.T) {
 func observe(t *testing.T, start func() *shop, except []string) *history.Database {
 	t.Helper()
 	config := effects.Config{Operations: []string{"op"}, Patience: 10 * time.Second, Except: except, IsOver: func() bool { return false }}
+	config.LeavesOpen = func(history.Effect) bool { return false }
+	config.BeginProof = func(history.Effect) func() { return func() {} }
 	if start().reads != nil {
 		config.Reads = []string{"read"}
 	}

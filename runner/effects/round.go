@@ -2,6 +2,7 @@ package effects
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -14,12 +15,17 @@ import (
 // maxRetries allows for a retry that meets a connection which the fault has broken.
 const maxRetries = 2
 
+// errLeftOpen ends a round whose damage other rounds judge.
+var errLeftOpen = errors.New("the damage is left open")
+
 // Round is a round whose fault is about to begin.
 type Round struct {
 	*Observer
 
 	before *sqlstate.Sample
 	began  time.Duration
+
+	endProof func() // of Config.BeginProof; nil unless the round has begun to prove damage
 }
 
 // Begin waits for the work of the earlier operations. It returns nil if the round cannot be observed.
@@ -48,19 +54,27 @@ func (r *Round) Context(ctx context.Context) context.Context {
 	return application.WithStepObserver(ctx, func() {})
 }
 
-// End compares the database after the fault of a window has ended.
-func (r *Round) End(ctx context.Context, window string) {
+// End compares the database after the fault of a window has ended. It reports whether it has left damage open.
+func (r *Round) End(ctx context.Context, window string) (isLeftOpen bool) {
 	r.settled = nil
 	e, err := r.compare(r.Context(ctx))
-	if err != nil {
+	if r.endProof != nil {
+		r.endProof()
+	}
+	switch {
+	case errors.Is(err, errLeftOpen): // the database is quiet, so the next round need not wait for that
+		r.Disturb()
+		return true
+	case err != nil:
 		r.giveUp()
-		return
+		return false
 	}
 	r.result.Compared++
 	if e.Kind() != "" {
 		e.Window = window
 		r.result.Effects = append(r.result.Effects, e)
 	}
+	return false
 }
 
 func (r *Round) compare(ctx context.Context) (history.Effect, error) {
@@ -76,6 +90,8 @@ func (r *Round) compare(ctx context.Context) (history.Effect, error) {
 	switch {
 	case err != nil:
 		return e, err
+	case e.Kind() == history.HalfDone && r.LeavesOpen(e): // a retry cannot make it another kind
+		return e, errLeftOpen
 	case e.Kind() == history.HalfDone:
 		e, err = r.retry(ctx, c, e)
 	default:
@@ -87,9 +103,24 @@ func (r *Round) compare(ctx context.Context) (history.Effect, error) {
 	if err != nil || e.Kind() == "" {
 		return e, err
 	}
+	if err := r.beginProof(e); err != nil {
+		return e, err
+	}
 	e.Ended = r.Elapsed()
 	r.owed = append(r.owed, r.Baselines[e.Operation].Late...)
 	return r.confirm(ctx, attempts, e)
+}
+
+// beginProof precedes each wait for an effect that may fail the cycle. It ends the round if the campaign needs no such proof.
+func (r *Round) beginProof(e history.Effect) error {
+	switch {
+	case !r.fails(e), r.endProof != nil:
+	case r.LeavesOpen(e):
+		return errLeftOpen
+	default:
+		r.endProof = r.BeginProof(e)
+	}
+	return nil
 }
 
 // doubtAbout returns comparison.isDoubtful. Only the tables of workers can get the work of an earlier round.
@@ -150,7 +181,7 @@ func (r *Round) awaitRepair(ctx context.Context, all []comparison, first history
 	if open(r.settled) == "" {
 		return first, nil
 	}
-	if err := r.awaitEnd(ctx, all[0].subject, r.fails(first), open); err != nil {
+	if err := r.awaitEnd(ctx, all[0].subject, first, open); err != nil {
 		return first, err
 	}
 	_, e := firstDifference(all, changesBetween(r.before, r.settled))
@@ -159,11 +190,14 @@ func (r *Round) awaitRepair(ctx context.Context, all []comparison, first history
 
 // awaitEnd watches the database until a function names no open difference, or the service has had its time. It leaves a difference to
 // the invariants if they see one too, because they would wait for the same time again.
-func (r *Round) awaitEnd(ctx context.Context, subject attempt, mayFail bool, open func(*sqlstate.Sample) string) error {
+func (r *Round) awaitEnd(ctx context.Context, subject attempt, e history.Effect, open func(*sqlstate.Sample) string) error {
 	if !r.InvariantsHold(ctx) {
 		return errUndecided
 	}
-	w, err := r.watch(ctx, lasting(r.patienceFor(subject, mayFail, open(r.settled))), func(w watch) bool { return open(w.last) == "" })
+	if err := r.beginProof(e); err != nil {
+		return err
+	}
+	w, err := r.watch(ctx, lasting(r.patienceFor(subject, r.fails(e), open(r.settled))), func(w watch) bool { return open(w.last) == "" })
 	if err != nil {
 		return err
 	}
@@ -223,7 +257,7 @@ func (r *Round) retry(ctx context.Context, c comparison, first history.Effect) (
 		}
 		isRefusedForGood := isLast && !again.subject.isAcknowledged()
 		if open(r.settled) != "" && !isRefusedForGood {
-			if err := r.awaitEnd(ctx, c.subject, r.fails(result()), open); err != nil {
+			if err := r.awaitEnd(ctx, c.subject, result(), open); err != nil {
 				return first, err
 			}
 		}

@@ -14,6 +14,8 @@ const (
 	// The pause between two samples grows with the wait, within these limits.
 	minPause = 10 * time.Millisecond
 	maxPause = 250 * time.Millisecond
+	// samplesPerWait lengthens the pauses of a long wait, whose samples would take the processors from other clusters.
+	samplesPerWait = 16
 	// minQuiet lets the work pass that a service begins just after its response.
 	minQuiet = 100 * time.Millisecond
 	// timerTime lets a timer of a second fire, as for an outbox.
@@ -79,7 +81,7 @@ func (o *Observer) watch(ctx context.Context, l limits, isEnough func(watch) boo
 		if isEnough != nil && isEnough(w) {
 			return w, nil
 		}
-		if o.IsOver() || !wait.Sleep(ctx, min(max(minPause, at/4), maxPause, left)) {
+		if o.IsOver() || !wait.Sleep(ctx, min(max(minPause, at/4), max(maxPause, l.total/samplesPerWait), left)) {
 			return w, errUndecided
 		}
 	}

@@ -19,6 +19,9 @@ const (
 	LoadProgressed    Type = "load_progressed" // Acked has grown during a long load
 	FaultInjected     Type = "fault_injected"
 	FaultHealed       Type = "fault_healed"
+	RoundStalled      Type = "round_stalled"   // a chain waits after FaultWindow, and runs no further round; neither does its shard
+	RoundOverdue      Type = "round_overdue"   // such a wait has reached the recovery limit
+	RoundLeftOpen     Type = "round_left_open" // a chain goes on without judging the Damage after FaultWindow
 	CycleFinished     Type = "cycle_finished"
 	SeededLossChecked Type = "seeded_loss_checked" // see --seed-loss
 	ControlStarted    Type = "control_started"     // a cycle without a record has begun; Message says what it is for
@@ -46,6 +49,7 @@ type Event struct {
 	Stage       string               `json:"stage,omitempty"`
 	Acked       int                  `json:"acked,omitempty"` // writes acknowledged so far in the cycle
 	FaultWindow *history.FaultWindow `json:"fault_window,omitempty"`
+	Damage      metrics.Signature    `json:"damage,omitempty"` // in the database, after that window
 	Record      *metrics.Record      `json:"record,omitempty"`
 	History     []byte               `json:"history,omitempty"` // of the record's cycle, as written by history.Encode
 	SeededLoss  *metrics.SeededLoss  `json:"seeded_loss,omitempty"`

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"sync"
 	"sync/atomic"
 
 	"chaosctl/cluster"
@@ -20,7 +21,11 @@ type users struct {
 	open map[debt]claim // empty until an operation of a client fails
 	// mayDecline has the operations whose refusals need no further test: one has passed by itself, or awaits the control.
 	mayDecline map[string]bool
+	excused    sync.Map // the clients of Monitor.ExcuseUser
 }
+
+// ExcuseUser ends the checks of a client whose failure another checker has proven.
+func (m *Monitor) ExcuseUser(client int) { m.users.excused.Store(client, true) }
 
 // debt is an operation that a client must get served.
 type debt struct {
@@ -77,7 +82,8 @@ func (c *check) awaitUser(ctx context.Context, d debt, step load.Step) bool {
 	open := c.users.open[d]
 	node, isOwed := c.debtorLike(step, open.node)
 	insists := c.insistsOnUsers(d.operation)
-	if !isOwed || !open.hasFailed && !insists {
+	_, isExcused := c.users.excused.Load(d.client)
+	if isExcused || !isOwed || !open.hasFailed && !insists {
 		return true
 	}
 	t := newStepRetrier(c, task{asUser(step, d.client), node}, c.config.Elapsed(), newLane(c, node).candidates(step))

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/metrics"
 	"chaosctl/metrics/profile"
 	"chaosctl/runner/schedule"
 )
@@ -21,6 +22,10 @@ type Cycle struct {
 	Schedule string
 	Observes profile.Subject
 	Limit    time.Duration // for its load, after which no further round begins; 0 for none
+	// StallTime is the wait after a round from which another cluster should get the later ones; 0 for never.
+	StallTime time.Duration
+	// LeftOpen has the damage in the database for which it need not wait.
+	LeftOpen []metrics.Signature
 
 	load     setup // zero unless its load is heavy; the steps that it finds need this load again
 	moves    []booking
@@ -173,6 +178,7 @@ func (c *chain) finish(first *target) Cycle {
 	c.cycle.Observes = first.observes
 	if first.isSolo && first.observes == profile.Nothing {
 		c.cycle.Limit = c.sweepLimit()
+		c.cycle.StallTime = c.stallTime()
 	}
 	if first.burst > 0 {
 		c.cycle.load = setup{workload: first.workload, burst: c.options.Burst, hasLargeValues: first.hasLargeValues}
@@ -185,6 +191,16 @@ func (c *chain) sweepLimit() time.Duration {
 	planned := c.cycle.plannedTime()
 	withOverrun := max(maxOverrun*planned, leastSweepLimit)
 	return max(planned, min(withOverrun, c.remaining/overrunShare))
+}
+
+// stallTime outlasts the usual wait for the workers. The limit is at least twice a start, so the rest is about the cost of a new cluster.
+func (c *chain) stallTime() time.Duration {
+	const partsOfLimit = 5
+	var longest time.Duration
+	for _, b := range c.cycle.moves {
+		longest = max(longest, b.estimate)
+	}
+	return c.recoveryLimit()/partsOfLimit + 2*longest
 }
 
 // setLoad sets the clients and the number of changes of a cycle, given its number of rounds.

@@ -25,7 +25,7 @@
 //
 //  1. Generator.nextCycle leaves out the targets that need more time than remains. Apart from first tries, it also tends to leave out
 //     the kinds of fault that keep repeating a failure (repeatCounts).
-//  2. table.next takes the highest priority that a remaining target has: the sweep, then the tests of guarantees in a fixed order,
+//  2. table.next takes the highest priority that a remaining target has: lengthy waits, the sweep, the tests of guarantees in a fixed order,
 //     then some silent faults, then the other first tries. A target has no priority while a try is pending, and loses it with its
 //     first hit or after a few misses (target.urgency). Targets without a priority are tried "in depth", again and again, unless they
 //     are meant for one try.

@@ -26,6 +26,9 @@ type booking struct {
 	cost     time.Duration // charged to the target
 
 	hasHeadStart bool // of the sweep
+	hasStalled   bool // its cycle waits for the service to get over it
+
+	openDamage metrics.Signature // that its cycle has seen and left open; see proofs
 }
 
 // book counts a move as a pending try, and charges its estimated time, divided by share, to its target. The nth try of a target costs
@@ -74,6 +77,9 @@ func (c Cycle) Cancel() {
 		b.target.tries--
 		b.target.pending--
 		b.target.charge(-b.cost)
+		if b.hasStalled {
+			b.target.isStalled = false
+		}
 		if c.isQueued {
 			b.target.activity().spent += b.cost
 		}
@@ -93,6 +99,7 @@ func (g *Generator) Learn(c Cycle, r metrics.Record) (tried []string) {
 	if c.Observes == profile.Functions && r.Profile != nil && len(r.Profile.Gaps) > 0 {
 		addIntensiveKinds(g.service, func(k *kind) bool { return suits(k.Kind, fault.OnFunction) })
 	}
+	g.proofs.add(r)
 	isRepeat := g.repeats.add(c.moves[0].target.workload, r)
 	reached := slices.DeleteFunc(slices.Clone(c.moves), func(b booking) bool { return !b.wasReached(r) })
 	var estimate time.Duration
@@ -103,6 +110,10 @@ func (g *Generator) Learn(c Cycle, r metrics.Record) (tried []string) {
 	c.Cancel()
 	for _, b := range reached {
 		t := b.target
+		if b.openDamage != "" && !g.proofs.isProven(b.openDamage) {
+			t.damage = b.openDamage
+			continue
+		}
 		t.tries++
 		window := windowAt(r, b.position)
 		hadEffect := window != nil && hasHitPlace(*window)
@@ -152,6 +163,7 @@ func (g *Generator) observe(r metrics.Record, load setup, isSurvey bool) {
 	if !g.hasTargets { // a regression test has ended before the survey
 		return
 	}
+	g.places.requests.addRecoveries(r)
 	g.places.add(r.Profile, load)
 	g.outages.add(r)
 	if opens && hasSurvey {
@@ -177,6 +189,7 @@ func (b booking) wasReached(r metrics.Record) bool {
 func (g *Generator) Recall(r metrics.Record) {
 	g.observe(r, g.heavyLoadOf(r), false)
 	g.repeats.add("", r)
+	g.proofs.add(r)
 	for _, name := range r.Targets.Tried {
 		t := cmp.Or(g.sweep.untried(name), g.table.byName[name])
 		if t != nil && t.name == name {

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"chaosctl/faults/fault"
+	"chaosctl/metrics"
+	"chaosctl/metrics/failure"
 	"chaosctl/metrics/profile"
 )
 
@@ -15,6 +17,7 @@ type Generator struct {
 	outages  outages
 	sweep    sweep
 	repeats  repeatCounts
+	proofs   *proofs
 	clusters int
 
 	isSurveying bool // the cycle of the survey has been written
@@ -24,7 +27,9 @@ type Generator struct {
 // New returns a generator. If the search opens with a survey, the table gets its targets only when Learn has the survey's record.
 func New(c Config) *Generator {
 	s := newService(c)
-	g := &Generator{service: s, places: newPlaces(s), sweep: sweep{service: s}, repeats: newRepeatCounts()}
+	g := &Generator{service: s, places: newPlaces(s), repeats: newRepeatCounts()}
+	g.proofs = &proofs{service: s, guilty: map[metrics.Signature][]failure.Request{}}
+	g.sweep = sweep{service: s, proofs: g.proofs}
 	g.outages = outages{service: s, hanging: map[*target]string{}}
 	if !c.Surveys {
 		g.addTargets()
@@ -133,7 +138,11 @@ type clusterAge struct {
 func (g *Generator) nextCycle(earlier []Cycle, remaining time.Duration, age clusterAge) (Cycle, bool) {
 	g.sweep.prioritize(remaining)
 	avoided := g.repeats.drawAvoided(g.random)
-	fits := func(t *target) bool { return g.timeFor(t) <= max(remaining, 0) }
+	isSweepWaiting := g.sweep.awaitsCluster()
+	fits := func(t *target) bool {
+		wouldDelaySweep := t.urgency() == lengthy && (len(earlier) > 0 || isSweepWaiting)
+		return g.timeFor(t) <= max(remaining, 0) && !wouldDelaySweep
+	}
 	isAvoided := func(t *target) bool { return t.urgency() == inDepth && avoided.has(t.workload, t.kinds) }
 	isWanted := func(t *target) bool { return fits(t) && !isAvoided(t) }
 	first := g.table.next(isWanted)
@@ -159,7 +168,11 @@ func (g *Generator) nextCycle(earlier []Cycle, remaining time.Duration, age clus
 	if first.activity().name == sweeping {
 		g.sweep.cycles++
 	}
-	return writeChain(g.service, first, avoided, remaining), true
+	c := writeChain(g.service, first, avoided, remaining)
+	if first.isSolo {
+		c.LeftOpen = g.proofs.leftOpen(first)
+	}
+	return c, true
 }
 
 // canFollow reports whether a target can run on the cluster of some earlier cycles.

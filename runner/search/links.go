@@ -24,6 +24,9 @@ func addLink(s *service, seen profile.Link) {
 			continue
 		}
 		if one.isSilent {
+			if link.From != link.To { // only this fault reaches a stream or an idle connection
+				one.priority = s.priorityOfLengthy(inDepth)
+			}
 			s.table.add(one, waiting, "silence", name)
 			if link.From == link.To {
 				addFailoverAfter(s, one, t, link.To)

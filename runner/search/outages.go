@@ -7,6 +7,7 @@ import (
 
 	"chaosctl/faults/fault"
 	"chaosctl/internal/input/faultexpr"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/owed"
 	"chaosctl/metrics/profile"
@@ -20,6 +21,8 @@ const (
 	shortestOutage = 7 * time.Second
 	// An outage takes at most one in so many parts of a search.
 	outageShare = 4
+	// slowDelay, in each direction, lets an operation with a few requests outlast the usual timeouts of clients and pools.
+	slowDelay = 700 * time.Millisecond
 	// idleTime lets the clients slow down after a burst, and the workers finish it.
 	idleTime = 2 * time.Second
 	// firstOutages is an activity without tries in depth, so that other long faults do not pay for it.
@@ -59,11 +62,13 @@ func (o *outages) add(r metrics.Record) {
 		o.known = append(o.known, role)
 		switch {
 		case !isTrusted && o.canSpareOneOf(role):
+			continue
 		case declared.External:
 			o.addHang(role, o.separator())
 		default:
 			o.addOutages(role)
 		}
+		o.addSlowness(role)
 	}
 	for _, role := range o.known { // the first profile may lack the link of a standby
 		o.addFailover(role)
@@ -143,6 +148,40 @@ func (o *outages) addHang(role string, k *kind) {
 	t.priority = forVerdict
 	t.isOnce = true
 	o.hanging[o.table.add(t, observing)] = role
+}
+
+// addSlowness keeps a dependency slow under load. Its callers then wait for their pools, and give up in the middle of their requests.
+// If a caller has several nodes, a second target slows down only one, so that the others overtake it.
+func (o *outages) addSlowness(role string) {
+	delays := slices.DeleteFunc(o.tacticsFor(fault.OnLink), func(t *tactic) bool { return delayOf(t.variants[0]) == 0 })
+	if len(delays) == 0 || !o.cluster.hasDifferentRoles() {
+		return
+	}
+	add := func(name string, callers []int, p priority) {
+		t := delays[0].at(name, func(m *move, f fault.Fault) {
+			f = m.with(f, params{"delay": slowDelay, "jitter": time.Duration(0), "peers": nodeSet(callers)})
+			m.put(m.lasting(m.aimed(f, o.cluster.selector(role)), o.duration()), 0)
+		})
+		t.isAlone = true
+		t.needs = o.duration()
+		t.burst = o.limitBurst(o.tuning.HeavyBurst)
+		o.addOnce(t, p)
+	}
+	var all []int
+	for _, caller := range o.callers(role) {
+		members := o.cluster.members(caller)
+		all = each.AppendNew(all, members...)
+		if len(members) > 1 {
+			add("slow "+role+" for one of "+caller, members[:1], profiling)
+		}
+	}
+	if len(all) > 0 {
+		p := profiling
+		if !o.Roles.Of(o.cluster.members(role)[0]).External { // pools are mostly for the own stores
+			p = o.priorityOfLengthy(p)
+		}
+		add("slow "+role, slices.Sorted(slices.Values(all)), p)
+	}
 }
 
 // addBacklog adds a backlog target if a try has shown that the service buffers changes: it acknowledged most of them while a

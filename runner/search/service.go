@@ -78,6 +78,15 @@ func (s *service) priorityOfWaits() priority {
 	return inDepth
 }
 
+// priorityOfLengthy returns the priority of a first try that waits for many seconds. An application gets it on a further cluster at
+// once, unless that costs a slow start.
+func (s *service) priorityOfLengthy(otherwise priority) priority {
+	if s.Elastic && s.Surveys && s.cluster.hasDifferentRoles() && s.speed.setUp < profile.SlowStart {
+		return lengthy
+	}
+	return otherwise
+}
+
 // priorityOfRequests returns the priority of the first shared rounds at requests. If no operation can run alone, there is no sweep,
 // and these rounds get its priority.
 func (s *service) priorityOfRequests() priority {

@@ -34,6 +34,7 @@ const (
 // damage, so its last round has the guilty operation, request and outcome.
 type sweep struct {
 	*service
+	proofs  *proofs
 	targets []*target // in their order
 	changes int       // how many of the first targets belong to the stages mainChanges and minorChanges
 	cycles  int       // that it has begun
@@ -123,24 +124,55 @@ func (w *sweep) prioritize(remaining time.Duration) {
 	hasCycles := w.Cycles == 0 || w.cycles < max(1, w.Cycles/(2*headStartShare))
 	isEarly := w.For-remaining < headStart || w.cycles == 0
 	isAbsent := w.absentRequests()
+	w.markFailures()
+	isWaiting := slices.ContainsFunc(w.targets, func(t *target) bool { return t.isStalled || isOpenTry(t) })
 	for i, t := range w.targets {
 		spent := t.activity().spent
 		hasEarlyTime := i < w.changes || spent < headStart
 		hasTime := isEarly && hasEarlyTime || spent+w.waited < headStart
 		switch {
-		case isAbsent[t.aim] && t.tries == 0:
+		case isAbsent[t.aim] && t.tries == 0, w.proofs.isProven(t.damage), t.isAtFailure && isWaiting:
 			t.priority = inDepth
-		case hasTime && hasCycles && !t.isAtFailure:
+		case (hasTime && hasCycles || t.damage != "") && !t.isAtFailure: // no search should end with damage that it has not judged
 			t.priority = swept
 		default:
 			t.priority = everyday
 		}
 	}
+	w.setShare(isEarly)
 	for _, t := range w.soloCallers {
 		t.priority = early
 		if isAbsent[t.aim] {
 			t.priority = inDepth
 		}
+	}
+}
+
+// setShare gives the sweep its large share on top of its head start, until only tries at failures are left.
+func (w *sweep) setShare(isEarly bool) {
+	if len(w.targets) == 0 {
+		return
+	}
+	activity := w.targets[0].activity()
+	activity.share = 1
+	if slices.ContainsFunc(w.targets, isOpenTry) {
+		activity.share = w.table.shares[sweeping]
+	}
+	if isEarly {
+		activity.granted = activity.spent
+	}
+}
+
+// markFailures finds the tries that would probably repeat another one, which has failed the campaign or is about to show whether it does.
+func (w *sweep) markFailures() {
+	isSuspect := map[sweepAim]bool{}
+	for _, t := range slices.Concat(w.targets, w.soloCallers) {
+		if t.isStalled || t.hasFailed {
+			isSuspect[t.aim.anyOccurrence()] = true
+		}
+	}
+	for _, t := range w.targets {
+		t.isAtFailure = isSuspect[t.aim.anyOccurrence()] || w.proofs.isExpected(t.damage)
 	}
 }
 
@@ -169,7 +201,7 @@ func (w *sweep) untried(name string) *target {
 // postpone moves the tries to the end that would mostly repeat the failure of a try, each at the cost of a cluster: the other outcomes at
 // its request. If the same failure has come at another request of its operation, all tries of that operation move.
 //
-// The other outcomes of a new failure also lose the head start, because the campaign fails anyway. Those of a known failure keep it: a
+// The other outcomes of a new failure also lose their priority, because the campaign fails anyway. Those of a known failure keep it: a
 // second bug at the same request must still end the pass.
 func (w *sweep) postpone(failed *target, r metrics.Record) {
 	isOfOperation := false
@@ -182,16 +214,18 @@ func (w *sweep) postpone(failed *target, r metrics.Record) {
 		if t.aim.request == failed.aim.request || isOfOperation && t.aim.operation == failed.aim.operation {
 			t.leaf().lot += float64(len(w.targets))
 		}
-		if t.aim.request == failed.aim.request && t.aim.operation == failed.aim.operation {
-			t.isAtFailure = t.isAtFailure || !metrics.HasOnlyKnownFailures(r)
-		}
 	}
+	failed.hasFailed = failed.hasFailed || !metrics.HasOnlyKnownFailures(r)
+	w.markFailures()
+}
+
+// awaitsCluster reports whether the sweep has tries left in its head start, and no chain that is running them.
+func (w *sweep) awaitsCluster() bool {
+	isRunning := slices.ContainsFunc(w.targets, func(t *target) bool { return t.pending > 0 && !t.isStalled })
+	return !isRunning && slices.ContainsFunc(w.targets, func(t *target) bool { return t.urgency() == swept })
 }
 
 // IsSweeping reports whether the sweep has tries left, apart from those at requests that are absent or have failed already.
-func (g *Generator) IsSweeping() bool {
-	return slices.ContainsFunc(g.sweep.targets, func(t *target) bool {
-		isOpen := t.pending > 0 || t.urgency() > inDepth
-		return isOpen && !t.isAtFailure
-	})
-}
+func (g *Generator) IsSweeping() bool { return slices.ContainsFunc(g.sweep.targets, isOpenTry) }
+
+func isOpenTry(t *target) bool { return (t.pending > 0 || t.urgency() > inDepth) && !t.isAtFailure }

@@ -38,6 +38,10 @@ type sweepAim struct {
 	nth                int
 }
 
+func (a sweepAim) anyOccurrence() sweepAim {
+	return sweepAim{operation: a.operation, request: a.request}
+}
+
 // untilDone returns the time from the start of the operation until its work is done.
 func (t sweepTry) untilDone() time.Duration {
 	return time.Duration(t.operation.LatencyMS+t.operation.WorkMS) * time.Millisecond

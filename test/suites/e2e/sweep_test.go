@@ -41,3 +41,33 @@ func TestUnknownOperationIsRefused(t *testing.T) {
 		t.Errorf("the error is %s", r.stderr)
 	}
 }
+
+func parcelsProject(t *testing.T) project {
+	p := project{newWorkspace(t, currentUser()), t}
+	for _, file := range []string{"parcels.py", "parcels.yaml"} {
+		p.save(file, string(fileContent(t, "testdata/"+file)))
+	}
+	return p
+}
+
+func TestFaultThatBreaksOneOfTwoWorkersGetsTheBlame(t *testing.T) {
+	t.Parallel()
+	schedule := `on operation "order" reset_connections(node=web,request="PUT /parcels/*",count=1) then at once ` +
+		`on operation "order" drop_acks(node=web,request="PUT /shipments/*",count=1) with(burst=1,clients=1)`
+	s := parcelsProject(t).ask(1, "run", "--system", "parcels.yaml", "--set", "bug=stale-worker", "--cycles", "1", "--schedule", schedule)
+	if len(s.Failures) != 1 || s.Failures[0].Request != "web → depot: PUT /parcels/*" {
+		t.Errorf("the failures are %+v", s.Failures)
+	}
+}
+
+func TestStartMayFailFastButMustNotDropOpenWork(t *testing.T) {
+	t.Parallel()
+	schedule := `reset_connections(node=web,direction=out,request="PUT /claims/*",count=1,wait=30s,for=30s) ` +
+		`and after 150ms kill(node=web,down=20ms) with(burst=40)`
+	run := []string{"run", "--system", "parcels.yaml", "--cycles", "1", "--fail-fast", "--schedule", schedule}
+	p := parcelsProject(t)
+	p.ask(0, run...)
+	if s := p.ask(1, append(run, "--set", "bug=careless-start")...); s.Failures[0].Signature != "invariant: shipped" {
+		t.Errorf("the failures are %+v", s.Failures)
+	}
+}
