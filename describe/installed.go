@@ -65,7 +65,7 @@ func (r *role) completeSystem(d *Definition, m *mistakes, path string) {
 	case natsSystem:
 		preset, r.missing = natsNode(r.Settings)
 	case smtpSystem:
-		preset, r.missing = mailNode(r.Ports)
+		preset, r.missing = mailNode(r.Settings, r.Ports)
 	default:
 		m.add(path+".system", "%q must be postgres, mariadb, mysql, redis, rabbitmq, nats or smtp: start any other server with command or image", r.System)
 		preset = Node{Command: "false", Port: defaultPort} // without further mistakes

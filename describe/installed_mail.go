@@ -1,13 +1,18 @@
 package describe
 
 import (
+	"cmp"
 	"os"
 
 	"chaosctl/cluster/systems/mailserver"
 )
 
-// mailboxPort names the port at which a mail server lists its mails. Requests with "at" go there by default.
-const mailboxPort = "mailbox"
+const (
+	// mailboxPort names the port at which a mail server lists its mails. Requests with "at" go there by default.
+	mailboxPort = "mailbox"
+	// startTLSSetting is off by default. Many clients take the offer, and then refuse the certificate wherever no proxy replaces it.
+	startTLSSetting = "starttls"
+)
 
 // completeMail makes the role of a mail server external. So no fault can take the mails that it has accepted.
 func (r *role) completeMail(m *mistakes, path string) {
@@ -18,7 +23,11 @@ func (r *role) completeMail(m *mistakes, path string) {
 	if !r.External {
 		m.forbid(path+".external", "the mail server stands for a third party: remove the key, or start your own server with command")
 	}
-	m.forbid(path+".settings", "the mail server has none: remove them")
+	for name := range r.Settings {
+		if name != startTLSSetting {
+			m.add(path+".settings."+name, "the mail server has only the setting starttls: remove it")
+		}
+	}
 	r.External = true
 	if r.Ports == nil {
 		r.Ports = map[string]int{}
@@ -29,7 +38,7 @@ func (r *role) completeMail(m *mistakes, path string) {
 }
 
 // mailNode is postgresNode for the mail server, which is a part of this program.
-func mailNode(ports map[string]int) (n Node, missing error) {
+func mailNode(settings map[string]string, ports map[string]int) (n Node, missing error) {
 	const (
 		port       = 1025
 		smtpSocket = "smtp.sock"
@@ -40,7 +49,7 @@ func mailNode(ports map[string]int) (n Node, missing error) {
 	self, missing := os.Executable()
 	return Node{
 		Port: port, privacy: privacy{socket: smtpSocket, otherSockets: map[int]string{ports[mailboxPort]: httpSocket}},
-		Command: literal(self) + " " + mailserver.Program().Name + " " + addresses,
+		Command: literal(self) + " " + mailserver.Program().Name + " " + addresses + " " + quoted([]string{cmp.Or(settings[startTLSSetting], "false")}),
 	}, missing
 }
 

@@ -131,7 +131,7 @@ func TestMistakesAroundSystem(t *testing.T) {
 	for role, want := range map[string]string{
 		"system: oracle":                            `roles.db.system: "oracle" must be postgres, mariadb, mysql, redis, rabbitmq, nats or smtp`,
 		"system: smtp, external: false":             "roles.db.external: the mail server stands for a third party",
-		"system: smtp, settings: {a: b}":            "roles.db.settings: the mail server has none",
+		"system: smtp, settings: {a: b}":            "roles.db.settings.a: the mail server has only",
 		"system: redis, command: x":                 "roles.db.command: system creates and starts the server",
 		"system: redis, count: 2":                   "roles.db.count: system starts one server",
 		"system: redis, settings: {dir: /}":         "roles.db.settings.dir: chaosctl decides",

@@ -16,15 +16,18 @@ import (
 	"chaosctl/cluster"
 )
 
-// maxMailSize is the limit of the large providers.
-const maxMailSize = 25 << 20
+const (
+	domain = "mail.test"
+	// maxMailSize is the limit of the large providers.
+	maxMailSize = 25 << 20
+)
 
-// Program returns the child process that runs the server. Its arguments are the addresses for SMTP and for HTTP. One without a colon is
-// the path of a Unix socket.
+// Program returns the child process that runs the server. Its arguments are the addresses for SMTP and for HTTP, and "true" if it
+// offers STARTTLS. An address without a colon is the path of a Unix socket.
 func Program() cluster.Program {
 	return cluster.Program{Name: "mail-server", Main: func(ctx context.Context, args []string, _ io.Reader, _ io.Writer) error {
-		if len(args) != 2 {
-			return errors.New("give the addresses for SMTP and HTTP")
+		if len(args) != 3 {
+			return errors.New("give the addresses for SMTP and HTTP, and true or false for STARTTLS")
 		}
 		queries, err := listen(ctx, args[1]) // first, because the node counts as ready once the other one is open
 		if err != nil {
@@ -34,7 +37,7 @@ func Program() cluster.Program {
 		if err != nil {
 			return errors.Join(err, queries.Close())
 		}
-		return serve(ctx, mails, queries)
+		return serve(ctx, mails, queries, args[2] == "true")
 	}}
 }
 
@@ -47,14 +50,19 @@ func listen(ctx context.Context, address string) (net.Listener, error) {
 }
 
 // serve returns nil when ctx ends.
-func serve(ctx context.Context, mails, queries net.Listener) error {
+func serve(ctx context.Context, mails, queries net.Listener, offersTLS bool) (err error) {
 	box := &mailbox{}
 	server := smtp.NewServer(smtp.BackendFunc(func(*smtp.Conn) (smtp.Session, error) { return &session{box: box}, nil }))
-	server.Domain = "mail.test"
+	server.Domain = domain
 	server.AllowInsecureAuth = true
 	server.EnableSMTPUTF8 = true
 	server.MaxMessageBytes = maxMailSize
 	server.MaxLineLength = maxMailSize // real providers tolerate the long lines of generated HTML
+	if offersTLS {
+		if server.TLSConfig, err = selfSigned(); err != nil {
+			return err
+		}
+	}
 	routes := http.NewServeMux()
 	routes.HandleFunc("GET /messages", box.list)
 	group, serving := errgroup.WithContext(ctx)

@@ -2,7 +2,9 @@ package mailserver
 
 import (
 	"context"
+	"crypto/tls"
 	"encoding/json"
+	"errors"
 	"net"
 	"net/http"
 	"net/smtp"
@@ -16,7 +18,7 @@ import (
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // start returns the address for SMTP, and the URL of the mails.
-func start(t *testing.T) (address, url string) {
+func start(t *testing.T, offersTLS bool) (address, url string) {
 	var listeners []net.Listener
 	for range 2 {
 		l, err := listen(t.Context(), "127.0.0.1:0")
@@ -27,7 +29,7 @@ func start(t *testing.T) (address, url string) {
 	}
 	ctx, stop := context.WithCancel(t.Context())
 	ended := make(chan error)
-	go func() { ended <- serve(ctx, listeners[0], listeners[1]) }()
+	go func() { ended <- serve(ctx, listeners[0], listeners[1], offersTLS) }()
 	t.Cleanup(func() {
 		http.DefaultClient.CloseIdleConnections()
 		stop()
@@ -63,7 +65,7 @@ func (promptedLogin) Next(_ []byte, hasMore bool) ([]byte, error) {
 
 func TestEachLoginWorksAndFiltersMatchWholeWords(t *testing.T) {
 	t.Parallel()
-	address, url := start(t)
+	address, url := start(t, false)
 	for key, login := range map[string]smtp.Auth{
 		"chaos-c1.2": nil, "chaos-c1.23": smtp.PlainAuth("", "a", "b", "127.0.0.1"), "chaos-c1.3": smtp.CRAMMD5Auth("a", "b"), "chaos-c1.4": promptedLogin{},
 	} {
@@ -78,6 +80,22 @@ func TestEachLoginWorksAndFiltersMatchWholeWords(t *testing.T) {
 	}
 	if _, status := ask(t, url+"?recipient=x"); status != http.StatusBadRequest {
 		t.Errorf("an unknown parameter gets the status %d", status)
+	}
+}
+
+func TestLoginAfterSTARTTLS(t *testing.T) {
+	t.Parallel()
+	address, _ := start(t, true)
+	conn, err := net.Dial("tcp", address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, err := smtp.NewClient(conn, domain) // PlainAuth needs TLS with any name but localhost
+	if err == nil {
+		err = errors.Join(c.StartTLS(&tls.Config{InsecureSkipVerify: true}), c.Auth(smtp.PlainAuth("", "a", "b", domain)), c.Quit())
+	}
+	if err != nil {
+		t.Error(err)
 	}
 }
 

@@ -27,7 +27,7 @@ func (s *session) Auth(mechanism string) (sasl.Server, error) {
 	case sasl.Login:
 		return &anyLogin{prompts: []string{"Username:", "Password:"}}, nil
 	case cramMD5:
-		return &anyLogin{prompts: []string{"<1.1@mail.test>"}}, nil
+		return &anyLogin{prompts: []string{"<1.1@" + domain + ">"}}, nil
 	}
 	return nil, smtp.ErrAuthUnknownMechanism
 }
