@@ -44,7 +44,7 @@ func duplicateFinding(h *history.History, d *history.Repeat) metrics.Finding {
 	}
 	operation := clip.Line(cmp.Or(d.Operation, "an operation"), maxName)
 	route := clip.Line(d.Route, maxDefinition)
-	f := failSeenAt(d.Last, attempts, fmt.Sprintf("%s has created %d objects with %s, and creates %d without a fault", operation, d.Found, route, d.Usual))
+	f := failSeenAt(d.Decided, attempts, fmt.Sprintf("%s has created %d objects with %s, and creates %d without a fault", operation, d.Found, route, d.Usual))
 	f.Title = operation + " is " + string(history.DoneTwice) + " at " + clip.Line(d.Provider, maxName)
 	f.Signature = metrics.Signature(string(history.DoneTwice) + ": " + route)
 	return f

@@ -22,7 +22,8 @@ type Repeat struct {
 	Found     int           `json:"found"`
 	Usual     int           `json:"usual"` // for as many attempts
 	First     time.Duration `json:"first"` // the start of its first request
-	Last      time.Duration `json:"last"`
+	// Decided is the time at which a fault has met the request whose lost response has led to it, or else the start of the last one.
+	Decided time.Duration `json:"decided"`
 }
 
 // RepeatKind says what the requests of a route create.

@@ -75,7 +75,7 @@ func (p *providerObserver) record(result *history.Providers) {
 		h.Providers = result
 		d := result.Duplicate()
 		for i, w := range h.FaultWindows {
-			if d != nil && w.Meets(d.First, d.Last) {
+			if d != nil && w.Meets(d.First, d.Decided) {
 				h.FaultWindows[i].Cleared = false
 			}
 		}

@@ -228,10 +228,16 @@ func TestLaterDuplicatesOfAWorkerDoNotExcuseTheFirst(t *testing.T) {
 		first := s.hit("order", 1)
 		s.pass(500 * time.Millisecond)
 		s.hit("order", 1)
+		time.Sleep(time.Millisecond)
+		s.faults[1] = history.FaultWindow{InjectStarted: time.Since(s.started)} // it has hit only the response
 		s.pass(600 * time.Millisecond)
 		o.Check(t.Context())
-		if d := o.Result().Duplicate(); d == nil || d.Key != first.Key || d.Found != 2 || d.Usual != 1 || d.Route != "worker → bank: POST /charges" {
-			t.Errorf("got %+v", d)
+		d := o.Result().Duplicate()
+		if d == nil || d.Key != first.Key || d.Found != 2 || d.Usual != 1 || d.Route != "worker → bank: POST /charges" {
+			t.Fatalf("got %+v", d)
+		}
+		if d.Decided >= s.faults[1].InjectStarted {
+			t.Errorf("the later fault is a suspect of %+v", d)
 		}
 	})
 }

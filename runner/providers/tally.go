@@ -126,7 +126,7 @@ func (t *tally) ownersOf(c *call) (all []owner) {
 // others stand for its user or its cart.
 func (t *tally) operationOf(c *call, v view) (key string) {
 	for _, other := range c.keys {
-		if t.attempts[other] != nil && (key == "" || t.attempts[other][0].Invoked > t.attempts[key][0].Invoked) {
+		if len(t.attempts[other]) > 0 && (key == "" || t.attempts[other][0].Invoked > t.attempts[key][0].Invoked) {
 			key = other
 		}
 	}
@@ -144,8 +144,9 @@ func (t *tally) operationOf(c *call, v view) (key string) {
 // an operation such as a renewal charges old orders, and neither their keys nor equal requests prove a duplicate.
 func (t *tally) markShared(since time.Duration) {
 	for _, w := range t.works {
-		first := w.objects[0].sent
-		if first < since && w.lastObject().sent > since && !t.hasFault(w.began(), first) {
+		first := w.objects[0]
+		wasMet := first.isInterrupted || t.hasFault(w.began(), first.sent) // a fault may begin between a request and its response
+		if first.sent < since && w.lastObject().sent > since && !wasMet {
 			t.o.isShared[w.view] = true
 		}
 	}
@@ -218,8 +219,19 @@ func (t *tally) listed() (all []history.Repeat) {
 func (t *tally) describe(w *work) history.Repeat {
 	return history.Repeat{
 		Kind: w.kind, Route: w.route, Provider: w.objects[0].provider, Operation: w.operation, Key: w.key,
-		Found: len(w.objects), Usual: t.attemptsOf(w) * t.usual[w.group].created, First: w.objects[0].sent, Last: w.lastObject().sent,
+		Found: len(w.objects), Usual: t.attemptsOf(w) * t.usual[w.group].created, First: w.objects[0].sent, Decided: t.decided(w),
 	}
+}
+
+// decided returns history.Repeat.Decided. The faults between a lost response and a worker's retry are not to blame.
+func (t *tally) decided(w *work) time.Duration {
+	for _, c := range slices.Backward(w.objects[:len(w.objects)-1]) {
+		i := slices.IndexFunc(t.faults, func(f history.FaultWindow) bool { return f.Meets(c.sent, w.lastObject().sent) })
+		if c.isInterrupted && i >= 0 {
+			return max(c.sent, t.faults[i].InjectStarted)
+		}
+	}
+	return w.lastObject().sent
 }
 
 // compared returns history.Providers.Compared.
