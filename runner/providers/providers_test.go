@@ -110,7 +110,13 @@ func TestDuplicatesAreFound(t *testing.T) {
 		"in a worker":          {"order": inWorker(func(s *shop, o order) { s.post(worker, "/charges", o.key) })},
 		"in a worker's thread": {"order": inWorker(charge)},
 		"by equal requests":    {"order": inWorker(func(s *shop, o order) { s.post(worker, "/charges", o.number) })},
-		"beside renewals":      {"order": blindly(charge), "renew": func(s *shop, _ order) { charge(s, s.orders["chaos-c1.0"]) }},
+		"repeated after the response": {"order": func(s *shop, o order) {
+			if charge(s, o); o.isHit {
+				s.loseResponse()
+				s.after(time.Second, func() { charge(s, o) })
+			}
+		}},
+		"beside renewals": {"order": blindly(charge), "renew": func(s *shop, _ order) { charge(s, s.orders["chaos-c1.0"]) }},
 		"one of several items": {"order": func(s *shop, o order) {
 			for range o.items - 1 {
 				charge(s, o)

@@ -246,10 +246,13 @@ func (t *tally) compared() int {
 }
 
 // awaitsRepeat reports whether a worker has recently missed the response with a new object, and has not sent that request again.
+// Under constant load, a worker in a serving role shows only in that no client has got the error.
 func (t *tally) awaitsRepeat(now time.Duration) bool {
+	hasFailed := func(key string) bool { return t.attempts[key][0].Outcome != history.OK }
 	return slices.ContainsFunc(t.works, func(w *work) bool {
 		c := w.lastCall
 		isOpen := c.isNew && c.isInterrupted && now-c.sent < t.o.Patience
-		return w.kind == history.RepeatedObject && t.hasLateCalls[w.route] && isOpen
+		isOfWorker := t.hasLateCalls[w.route] || !slices.ContainsFunc(c.inFlight, hasFailed)
+		return w.kind == history.RepeatedObject && isOpen && isOfWorker
 	})
 }
