@@ -45,7 +45,7 @@ const (
 // The targets at each request that one role sends to another.
 const (
 	OnRequest     TargetType = "request"      // the caller learns the outcome at once: request, peers, direction, count, nth, reconnect, wait, for
-	OnHTTPRequest TargetType = "http-request" // such a request of HTTP/1: the same parameters
+	OnHTTPRequest TargetType = "http-request" // such a request of HTTP: the same parameters
 	OnSlowRequest TargetType = "slow-request" // the caller must wait: the same parameters
 	OnCaller      TargetType = "caller"       // the node that has sent it: request, peers, nth, wait, for or down
 )

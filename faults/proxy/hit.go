@@ -25,7 +25,7 @@ type Result struct {
 	Unfinished int    // hits with Hit.Unfinished
 	Refusals   int    // that it has let pass
 	Sent       int    // matching requests before the first hit
-	NotHTTP1   int    // those of them that an HTTP error cannot hit
+	NotHTTP    int    // those of them that an HTTP error cannot hit
 	OneWay     int    // those of them that have no response
 
 	Unsuited    int      // those of them that could not get a ServerError

@@ -105,7 +105,7 @@ func sendHTTPError(c *conn, q *request, status int) error {
 	if q.Line.Method != http.MethodHead {
 		response = append(response, body...)
 	}
-	if frames := c.tracker.statusAfterUpgrade(status); frames != nil {
+	if frames := c.tracker.statusInHTTP2(q, status); frames != nil {
 		response = frames
 	}
 	_ = c.client.SetWriteDeadline(time.Now().Add(answerTimeout)) // a failure shows in Write

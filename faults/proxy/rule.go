@@ -153,7 +153,9 @@ func (r *ActiveRule) aimsAt(m mark, d direction) bool {
 	return m.Matches(r.rule.Request)
 }
 
-func (r *ActiveRule) suitsProtocol(m mark) bool { return r.rule.Status == 0 || m.isHTTP1() }
+func (r *ActiveRule) suitsProtocol(m mark) bool {
+	return r.rule.Status == 0 || m.Protocol == protocol.HTTP
+}
 
 func (r *ActiveRule) onRequest(c *conn, next chunk) error {
 	next = r.view(next)
@@ -181,7 +183,7 @@ func (r *ActiveRule) countSent(next chunk) {
 			r.noteUnsuited(m.WhyNot(r.rule.Error))
 		}
 		if !r.suitsProtocol(m) {
-			r.result.NotHTTP1++
+			r.result.NotHTTP++
 		}
 	}
 }

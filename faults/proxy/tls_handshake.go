@@ -74,6 +74,8 @@ func (h *handshake) clientConfig() *tls.Config {
 	config := &tls.Config{
 		ServerName: h.hello.ServerName, NextProtos: h.hello.SupportedProtos, DynamicRecordSizingDisabled: true,
 		InsecureSkipVerify: true, //nolint:gosec // see above
+
+		CurvePreferences: keyring.FastCurves(),
 	}
 	if !slices.Contains(h.hello.SupportedVersions, tls.VersionTLS13) {
 		config.MaxVersion = tls.VersionTLS12
@@ -98,6 +100,7 @@ func (h *handshake) secureClient(ctx context.Context, negotiated tls.ConnectionS
 	config := &tls.Config{
 		Certificates: []tls.Certificate{*h.certificate}, MaxVersion: negotiated.Version, SessionTicketsDisabled: true,
 		DynamicRecordSizingDisabled: true, // small records would split a response where its server has not
+		CurvePreferences:            keyring.FastCurves(),
 	}
 	if negotiated.NegotiatedProtocol != "" {
 		config.NextProtos = []string{negotiated.NegotiatedProtocol}

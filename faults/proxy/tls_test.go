@@ -19,6 +19,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"golang.org/x/net/http2"
+
 	"chaosctl/faults/proxy"
 	"chaosctl/internal/network/keyring"
 	"chaosctl/internal/network/protocol"
@@ -82,7 +84,10 @@ func (b *tlsBench) serveHTTPS(c net.Conn) {
 // post returns the status of a request on a new connection, or 0.
 func (b *tlsBench) post(t *testing.T, config *tls.Config) int {
 	t.Helper()
-	transport := &http.Transport{TLSClientConfig: config, DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) { return b.dial(ctx) }}
+	transport := &http.Transport{
+		TLSClientConfig: config, ForceAttemptHTTP2: true,
+		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) { return b.dial(ctx) },
+	}
 	defer transport.CloseIdleConnections()
 	response, err := (&http.Client{Transport: transport}).Post("https://mock/charges", "", nil)
 	if err != nil {
@@ -147,6 +152,23 @@ func TestOutcomesInsideTLS(t *testing.T) {
 				t.Errorf("the retry got status %d", status)
 			}
 		})
+	}
+}
+
+func TestStatusInHTTP2(t *testing.T) {
+	for outcome, runs := range map[proxy.Outcome]int32{proxy.RequestFailed: 0, proxy.ResponseFailed: 1} {
+		b := newTLSBench(t, keyring.Always, func(b *tlsBench, c net.Conn) {
+			config := b.config.Clone()
+			config.NextProtos = []string{"h2"}
+			if secure := tls.Server(c, config); secure.HandshakeContext(t.Context()) == nil {
+				count := func(http.ResponseWriter, *http.Request) { b.requests.Add(1) }
+				new(http2.Server).ServeConn(secure, &http2.ServeConnOpts{Handler: http.HandlerFunc(count)})
+			}
+		})
+		b.apply(proxy.Rule{Request: "POST /charges", Outcome: outcome, Status: 503})
+		if status := b.post(t, b.ours); status != 503 || b.requests.Load() != runs {
+			t.Errorf("%s: got status %d after %d requests", outcome, status, b.requests.Load())
+		}
 	}
 }
 

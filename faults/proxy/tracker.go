@@ -169,10 +169,10 @@ func (t *requestTracker) upgrade() protocol.RequestLine {
 	return t.lastLine
 }
 
-func (t *requestTracker) statusAfterUpgrade(status int) []byte {
+func (t *requestTracker) statusInHTTP2(q *request, status int) []byte {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.conversation.StatusAfterUpgrade(status)
+	return t.conversation.StatusInHTTP2(q.Request, status)
 }
 
 // stall returns why the end of a response may never show, or nothing, and how long both sides have been silent.

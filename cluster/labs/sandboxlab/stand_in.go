@@ -87,6 +87,7 @@ func (s *standIn) connect(ctx context.Context, hello *tls.ClientHelloInfo) (rela
 	}
 	config := &tls.Config{
 		Certificates: []tls.Certificate{*certificate}, NextProtos: hello.SupportedProtos, SessionTicketsDisabled: true, DynamicRecordSizingDisabled: true,
+		CurvePreferences: keyring.FastCurves(),
 	}
 	if slices.Contains(config.NextProtos, "http/1.1") {
 		config.NextProtos = []string{"http/1.1"}

@@ -61,8 +61,8 @@ func (m miss) cause() string {
 	switch result := m.result; {
 	case result.Refusals > 0 && result.Refusals >= result.Sent:
 		return request + " got only refusals, which pass because the server has not run it"
-	case result.Sent > 0 && result.NotHTTP1 == result.Sent:
-		return request + " is not one of HTTP/1"
+	case result.Sent > 0 && result.NotHTTP == result.Sent:
+		return request + " is not one of HTTP: try server_error"
 	case result.Sent > 0 && result.Unsuited >= result.Sent:
 		return fmt.Sprintf("%s could not get error=%s: %s", request, m.rule.Error, strings.Join(result.WhyUnsuited, ", or "))
 	case result.Sent > 0 && result.Sent-result.Refusals-result.Unsuited < m.rule.Nth:

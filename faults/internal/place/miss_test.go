@@ -25,7 +25,7 @@ func TestMissNamesItsCause(t *testing.T) {
 		"did not come during the fault": {total: trafficOf("POST /pay" + end)},
 		"sslmode=disable":               {during: trafficOf("\x16\x03\x01\x00\x00")},
 		"only refusals":                 {result: proxy.Result{Sent: 1, Refusals: 1}},
-		"not one of HTTP/1":             {result: proxy.Result{Sent: 1, NotHTTP1: 1}},
+		"not one of HTTP:":              {result: proxy.Result{Sent: 1, NotHTTP: 1}},
 		"too seldom for nth=2":          {result: proxy.Result{Sent: 1}},
 	} {
 		m.rule = proxy.Rule{Request: "POST /pay", Nth: 2, Links: map[proxy.Link]bool{{To: 1}: true}}

@@ -84,6 +84,11 @@ func (a *authority) Issue(names ...string) (*tls.Certificate, error) {
 	return a.issued[id], nil
 }
 
+// FastCurves leaves out the post-quantum key exchanges, which take time and protect nothing in a lab.
+func FastCurves() []tls.CurveID {
+	return []tls.CurveID{tls.X25519, tls.CurveP256, tls.CurveP384, tls.CurveP521}
+}
+
 // HasIssued reports whether the authority has signed a certificate.
 func (a *authority) HasIssued(c *x509.Certificate) bool {
 	return c.CheckSignatureFrom(a.certificate) == nil

@@ -3,6 +3,7 @@ package protocol
 import (
 	"encoding/binary"
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -41,7 +42,7 @@ const (
 	http2Priority   = 0x20
 )
 
-// http2Decoder follows HTTP/2 without TLS, and so gRPC. Each stream is one request, however many messages it carries.
+// http2Decoder follows HTTP/2, and so gRPC. Each stream is one request, however many messages it carries.
 type http2Decoder struct {
 	preface    string // the part that the client has yet to send
 	client     http2Side
@@ -73,16 +74,23 @@ func newUpgradedDecoder(id int) *http2Decoder {
 	return d
 }
 
-// StatusAfterUpgrade returns the last frames of a connection that has turned into HTTP/2: an empty response to its request of HTTP/1,
-// and a GOAWAY. It returns nil for any other connection.
-func (c *Conversation) StatusAfterUpgrade(status int) []byte {
+// StatusInHTTP2 returns the last frames of a connection of HTTP/2: an empty response to a request, and a GOAWAY. The request may be that
+// of HTTP/1 which has upgraded the connection. It returns nil for any other connection.
+func (c *Conversation) StatusInHTTP2(r Request, status int) []byte {
 	const statusField = "\x08\x03" // of HPACK: a :status of three digits, which stays out of the table
 	if _, ok := c.cursor.decoder.(*http2Decoder); !ok {
 		return nil
 	}
-	headers := http2Frame(http2Headers, http2EndHeaders|http2EndStream, upgradedStream, []byte(statusField+strconv.Itoa(status)))
-	lastStream := binary.BigEndian.AppendUint32(nil, upgradedStream)
-	return append(headers, http2Frame(http2GoAway, 0, 0, append(lastStream, http2NoError...))...)
+	var preface []byte
+	if r.Stream != 0 { // the server's own may not have passed yet
+		preface = http2Frame(http2Settings, 0, 0, nil)
+	}
+	stream := max(r.Stream, upgradedStream)
+	return slices.Concat(
+		preface,
+		http2Frame(http2Headers, http2EndHeaders|http2EndStream, stream, []byte(statusField+strconv.Itoa(status))),
+		http2Frame(http2GoAway, 0, 0, append(binary.BigEndian.AppendUint32(nil, stream), http2NoError...)),
+	)
 }
 
 func (d *http2Decoder) readClient(c *cursor) bool {

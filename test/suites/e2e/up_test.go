@@ -144,7 +144,8 @@ func TestUpWithAComposeFile(t *testing.T) {
 	t.Parallel()
 	u := slices.Max(users())
 	w := imageWorkspace(t, u)
-	replacer := strings.NewReplacer("$$ANTITHESIS_SDK_LOCAL_OUTPUT", "/dev/null", "expose: [80]", `ports: ["18080:80"]`)
+	replacer := strings.NewReplacer("$$ANTITHESIS_SDK_LOCAL_OUTPUT", "/dev/null", "expose: [80]", `ports: ["18080:80"]`,
+		"[grep -q mine", "[grep -q CERTIFICATE $$SSL_CERT_FILE && grep -q mine") // a container trusts the test authority
 	w.writeText(t, "compose.yaml", replacer.Replace(composeOfStore))
 	w.writeText(t, ".env", "PASSWORD=swordfish\nAPI_TOKEN=token\n")
 	// The reset runs the job again, which must not take the command for one of its processes.
