@@ -162,6 +162,7 @@ func TestStatusInHTTP2(t *testing.T) {
 			config.NextProtos = []string{"h2"}
 			if secure := tls.Server(c, config); secure.HandshakeContext(t.Context()) == nil {
 				count := func(http.ResponseWriter, *http.Request) { b.requests.Add(1) }
+				//nolint:staticcheck // http.Server cannot take one connection
 				new(http2.Server).ServeConn(secure, &http2.ServeConnOpts{Handler: http.HandlerFunc(count)})
 			}
 		})

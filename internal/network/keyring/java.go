@@ -2,6 +2,7 @@ package keyring
 
 import (
 	"crypto/sha1" //nolint:gosec // the format demands it
+	"crypto/x509"
 	"encoding/binary"
 	"encoding/pem"
 	"slices"
@@ -34,4 +35,20 @@ func javaKeyStore(bundle []byte) []byte {
 	store := append(order.AppendUint32([]byte(magicAndVersion), uint32(count)), entries...)
 	checksum := sha1.Sum(slices.Concat([]byte(checksumPrefix), store)) //nolint:gosec // as above
 	return append(store, checksum[:]...)
+}
+
+// certificatesIn returns those of a trust store in the PEM format. JKS, and PKCS #12 without a password, have them in clear.
+func certificatesIn(store []byte) (bundle []byte) {
+	const sequence, headerSize = "\x30\x82", 4 // in DER, with a length of two bytes
+	for ; len(store) > headerSize; store = store[1:] {
+		size := headerSize + int(binary.BigEndian.Uint16(store[len(sequence):]))
+		if string(store[:len(sequence)]) != sequence || size > len(store) {
+			continue
+		}
+		if _, err := x509.ParseCertificate(store[:size]); err == nil {
+			bundle = append(bundle, encodePEM(store[:size])...)
+			store = store[size-1:]
+		}
+	}
+	return bundle
 }

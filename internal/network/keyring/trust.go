@@ -57,7 +57,11 @@ func (t Trust) Variables(env userenv.Environment) (added []string, err error) {
 		}
 	}
 	if options := env.Get("JAVA_TOOL_OPTIONS"); !strings.Contains(options, "javax.net.ssl.trustStore") {
-		set("JAVA_TOOL_OPTIONS", "-Djavax.net.ssl.trustStore=", strings.TrimRight(" "+options, " "), javaKeyStore(system))
+		bundle := system
+		if own, readErr := t.Read(env.Get("JAVA_HOME") + "/lib/security/cacerts"); readErr == nil { // an image may have added to it
+			bundle = slices.Concat(system, certificatesIn(own))
+		}
+		set("JAVA_TOOL_OPTIONS", "-Djavax.net.ssl.trustStore=", strings.TrimRight(" "+options, " "), javaKeyStore(bundle))
 	}
 	hook, hookErr := t.pythonArchive()
 	set("PYTHONPATH", "", strings.TrimRight(":"+env.Get("PYTHONPATH"), ":"), hook)
