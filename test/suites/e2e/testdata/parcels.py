@@ -71,7 +71,7 @@ def recover(worker: Worker) -> None:
             try:
                 worker.call("PUT", "/claims/" + key)
             except FAILURES:
-                continue
+                return
         else:
             worker.call("PUT", "/claims/" + key)  # an error ends the process, which is correct
         unshipped.put(key)
@@ -83,7 +83,7 @@ def ship(key: str) -> None:
 
 def ship_all() -> None:
     while True:
-        threading.Timer(0.1, ship, [unshipped.get()]).start()
+        threading.Timer(0.5, ship, [unshipped.get()]).start()  # so a kill always finds open work
 
 
 def shop() -> Callable[[str, str], object]:
