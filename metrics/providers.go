@@ -3,12 +3,19 @@ package metrics
 import (
 	"fmt"
 
+	"chaosctl/internal/input/clip"
 	"chaosctl/metrics/history"
 )
 
 // DuplicatesCheck is the checker that judges history.Providers. Its signature names the route, which is the place of the fix. So its
 // failures are one problem with one known entry, whichever operations and faults have shown them.
 const DuplicatesCheck = "provider_duplicates"
+
+// SignatureOfDuplicate returns that of a second object at a route.
+func SignatureOfDuplicate(route string) Signature {
+	const maxRoute = 500
+	return Signature(string(history.DoneTwice) + ": " + clip.Line(route, maxRoute))
+}
 
 // listedRepeats returns a note for each repeat at a provider that fails no cycle.
 func listedRepeats(h *history.History) (notes []string) {

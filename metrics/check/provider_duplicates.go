@@ -46,6 +46,6 @@ func duplicateFinding(h *history.History, d *history.Repeat) metrics.Finding {
 	route := clip.Line(d.Route, maxDefinition)
 	f := failSeenAt(d.Decided, attempts, fmt.Sprintf("%s has created %d objects with %s, and creates %d without a fault", operation, d.Found, route, d.Usual))
 	f.Title = operation + " is " + string(history.DoneTwice) + " at " + clip.Line(d.Provider, maxName)
-	f.Signature = metrics.Signature(string(history.DoneTwice) + ": " + route)
+	f.Signature = metrics.SignatureOfDuplicate(d.Route)
 	return f
 }

@@ -170,8 +170,11 @@ func isPartOf(cause metrics.Attribution, fault Event) bool {
 		}
 	}
 	hit := faultexpr.Read(fault.Fault)
-	request := hit.Param("request")
-	isAtOtherRequest := len(requests) > 0 && request != "" && !slices.Contains(requests, request)
+	beginning, _, isPattern := strings.Cut(hit.Param("request"), "*")
+	mayBeHit := func(request string) bool {
+		return request == beginning || isPattern && strings.HasPrefix(request, beginning)
+	}
+	isAtOtherRequest := len(requests) > 0 && hit.Has("request") && !slices.ContainsFunc(requests, mayBeHit)
 	return slices.Contains(cause.Faults, hit.Kind) && !isAtOtherRequest
 }
 

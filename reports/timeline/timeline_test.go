@@ -138,6 +138,13 @@ func cases() map[string]struct {
 			effect := history.Effect{Operation: "pay", Index: op.Index, Ended: 230 * ms, Parts: parts}
 			h.Database = &history.Database{IsGuaranteed: true, Compared: 1, Effects: []history.Effect{effect}}
 		}, want{timeline.Write, 220 * ms}},
+		"provider_duplicates": {func(h *history.History) {
+			h.Expectations.Family = history.Applications
+			h.Observations = nil
+			op := write(h, "pay", "1", 0, 220*ms)
+			twice := history.Repeat{Kind: history.RepeatedObject, Route: "POST /charges", Key: op.Key, Found: 2, Usual: 1, Decided: 221 * ms}
+			h.Providers = &history.Providers{Compared: 1, Repeats: []history.Repeat{twice}}
+		}, want{timeline.Write, 220 * ms}},
 		"service_assertions": {func(h *history.History) {
 			h.Assertions = []history.NodeAssertions{{Node: 1, Reported: []history.Assertion{{Kind: history.AssertAlways, Broken: true}}}}
 		}, want{timeline.Log, 250 * ms}},

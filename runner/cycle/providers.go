@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"chaosctl/faults/proxy"
+	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/clients"
 	"chaosctl/runner/providers"
@@ -31,8 +32,13 @@ func (p *providerObserver) begin() {
 	p.requests.proxy.Transcribe(func(l proxy.Link) bool { return roles.Of(l.To).External && !roles.Of(l.From).External })
 	p.observer = providers.New(p, providers.Config{
 		Roles: roles, Operations: p.load.workload.Operations, HasOtherClients: len(p.plan.System.Drivers) > 0 && !p.plan.Policy.SkipsDrivers,
-		Patience: p.plan.Settings.RecoveryLimit(), Started: p.rec.started,
+		Patience: p.plan.Settings.RecoveryLimit(), Started: p.rec.started, MayBeKnown: p.mayBeKnown,
 	})
+}
+
+func (p *providerObserver) mayBeKnown(route string) bool {
+	signature := metrics.SignatureOfDuplicate(p.plan.Redactor.Text(route))
+	return slices.ContainsFunc(p.plan.Known, func(k metrics.KnownFailure) bool { return k.Signature.Matches(signature) })
 }
 
 // check reports whether a chain may go on. Call it while the clients rest.

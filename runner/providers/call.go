@@ -33,6 +33,14 @@ type call struct {
 	undoes        []string // the ids of objects
 }
 
+// mayTakeBack reports whether an undo that names no object can concern that of another call. The DELETE of a hold leaves a charge.
+func (c *call) mayTakeBack(created *call) bool {
+	noun := strings.TrimSuffix(created.action[strings.LastIndex(created.action, " ")+1:], "s")
+	_, name, _ := strings.Cut(c.route, ": ")
+	isRelated := compensationWords.MatchString(wordsOf(name)) || strings.Contains(wordsOf(name), noun)
+	return c.provider == created.provider && c.sent > created.sent && isRelated
+}
+
 // add appends a call.
 func (o *Observer) add(t proxy.Transcript, e effect, operations []history.Operation) {
 	c := &call{

@@ -19,6 +19,8 @@ import (
 // maxBody limits a body after its decompression.
 const maxBody = 1 << 20
 
+const compensations = `refund(s|ed)?|cancel\w*|void(s|ed)?|revers\w+|revert|undo|rollback|compensat\w+`
+
 // Names decide where the responses cannot: a login and a search may each get a new id, as a charge does. These patterns match the
 // result of wordsOf for the last part of a route.
 var (
@@ -28,7 +30,9 @@ var (
 	loginWords     = anyWord(`log ?(in|on)|sign ?in|auth|authenticat\w+|oauth|tokens?|sessions?|refresh|introspect|nonces?|challenges?`)
 	telemetryWords = anyWord(`logs?|metrics?|traces?|spans?|track|telemetry|analytics|envelope|heartbeats?|pings?`)
 	messageWords   = anyWord(`e?mails?|sendmail|mailer|smtp|events?|publish|enqueue|queues?|topics?|put records?|sqs|sns`)
-	undoWords      = anyWord(`refund(s|ed)?|cancel\w*|void(s|ed)?|revers\w+|revert|revoke|release|undo|rollback|delete|remove|compensat\w+`)
+	undoWords      = anyWord(compensations + `|revoke|release|delete|remove`)
+	// compensationWords may stand for any route of their provider, whereas the other ones concern only their own kind of object.
+	compensationWords = anyWord(compensations)
 
 	word       = regexp.MustCompile(`[A-Z]?[a-z]+|[A-Z]+`)
 	token      = regexp.MustCompile(`[\w.-]+`)
@@ -49,6 +53,7 @@ type effect struct {
 	id          string             // of what it has created, now or earlier; empty if that is unknown
 	method      string             // in the body, as in JSON-RPC or GraphQL
 	fingerprint string             // of the request without its headers
+	action      string             // the words of its method, or of the last named part of its route
 	isUndo      bool
 	mayUndo     []string // the words of a request that may be the ids of objects which it takes back
 }
@@ -75,7 +80,8 @@ func effectOf(t proxy.Transcript, provider string) (_ effect, isChange bool) {
 	}
 	text := x.request.RequestURI + " " + string(x.input)
 	sum := sha256.Sum256([]byte(text))
-	e := effect{method: method, fingerprint: string(sum[:]), isUndo: x.request.Method == http.MethodDelete || undoWords.MatchString(action)}
+	e := effect{method: method, action: action, fingerprint: string(sum[:])}
+	e.isUndo = x.request.Method == http.MethodDelete || undoWords.MatchString(action)
 	if e.isUndo || undoWords.MatchString(wordsOf(text)) { // as in {"status": "canceled"}
 		e.mayUndo = token.FindAllString(text, -1)
 	}

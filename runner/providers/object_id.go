@@ -17,7 +17,7 @@ var (
 	wrapperField    = regexp.MustCompile(`^(data|result|response)$`)
 	ownIDField      = regexp.MustCompile(`^(id|sid|uuid|guid)$`)
 	otherIDField    = regexp.MustCompile(`\b(id|sid|uuid|ref|reference|number)$`)
-	requestIDField  = anyWord(`request|req|trace|span|correlation|debug|log|event|call|invocation|response|query|search|attempt|meta|metadata`)
+	requestIDField  = anyWord(`request|req|ray|trace|span|correlation|debug|log|event|call|invocation|response|query|search|attempt|meta|metadata`)
 	credentialField = regexp.MustCompile(`^((access|id|refresh|auth|session|bearer) )?token$|^jwt$|^session( id)?$`)
 
 	bareID       = regexp.MustCompile(`^[\w-]*([A-Za-z][\w-]*\d|\d[\w-]*[A-Za-z])[\w-]*$`)
@@ -108,7 +108,8 @@ func (x exchange) grantsAccess(result any) bool {
 	fields, _ := result.(map[string]any)
 	for field, value := range fields {
 		name := wordsOf(field)
-		isCredential := credentialField.MatchString(name) && scalar(value) != "" && !x.hasSent(scalar(value))
+		mayBeOfObject := name == "token" && fields["id"] != nil // as that of a payment, for its customer's link
+		isCredential := credentialField.MatchString(name) && !mayBeOfObject && scalar(value) != "" && !x.hasSent(scalar(value))
 		if isCredential || wrapperField.MatchString(name) && x.grantsAccess(value) {
 			return true
 		}

@@ -45,6 +45,8 @@ type Config struct {
 	// Patience is the time in which the service must have finished an operation after a fault.
 	Patience time.Duration
 	Started  time.Time // of the clock of the history
+	// MayBeKnown reports whether an entry may accept the duplicates at a route. Those at other routes must then still be found.
+	MayBeKnown func(route string) bool
 }
 
 // Observer observes the providers during one cycle.
@@ -59,7 +61,8 @@ type Observer struct {
 	isShared map[view]bool
 	// isUnusual has the groups in which undisturbed operations create nothing, as at the route of a compensation.
 	isUnusual map[group]bool
-	duplicate *history.Repeat
+	// duplicates has at most one for each route, the newest first. The others may be known.
+	duplicates []history.Repeat
 }
 
 // New returns an observer that has seen no call.
@@ -72,20 +75,27 @@ func New(s Service, c Config) *Observer {
 
 // Check reports whether no duplicate has been found so far. It sends operations and waits only if there is a suspect.
 func (o *Observer) Check(ctx context.Context) bool {
-	for o.duplicate == nil && ctx.Err() == nil {
-		suspects := o.count().suspects()
+	for !o.hasNewDuplicate() && ctx.Err() == nil {
+		suspects := slices.DeleteFunc(o.count().suspects(), func(w *work) bool {
+			return slices.ContainsFunc(o.duplicates, func(d history.Repeat) bool { return d.Route == w.route })
+		})
 		if len(suspects) == 0 {
 			break
 		}
 		o.confirm(ctx, suspects[0])
 	}
-	return o.duplicate == nil
+	return len(o.duplicates) == 0
+}
+
+func (o *Observer) hasNewDuplicate() bool {
+	return len(o.duplicates) > 0 && !o.MayBeKnown(o.duplicates[0].Route)
 }
 
 // Finish is Check at the end of a cycle. It first gives a worker the time to repeat a request whose response it has not got.
 func (o *Observer) Finish(ctx context.Context) {
-	for o.Check(ctx) && o.count().awaitsRepeat(o.elapsed()) {
-		if !wait.Sleep(ctx, pollInterval) {
+	for {
+		o.Check(ctx)
+		if o.hasNewDuplicate() || !o.count().awaitsRepeat(o.elapsed()) || !wait.Sleep(ctx, pollInterval) {
 			return
 		}
 	}
@@ -97,11 +107,7 @@ func (o *Observer) Result() *history.Providers {
 	if len(t.works) == 0 {
 		return nil
 	}
-	result := &history.Providers{Compared: t.compared(), Repeats: t.listed()}
-	if o.duplicate != nil {
-		result.Repeats = slices.Insert(result.Repeats, 0, *o.duplicate)
-	}
-	return result
+	return &history.Providers{Compared: t.compared(), Repeats: slices.Concat(o.duplicates, t.listed())}
 }
 
 func (o *Observer) elapsed() time.Duration { return time.Since(o.Started) }
@@ -124,7 +130,7 @@ func (o *Observer) confirm(ctx context.Context, suspect *work) {
 		case t.usual[suspect.group].created == 0:
 			o.isUnusual[suspect.group] = true
 		default:
-			o.duplicate = new(t.describe(same[0]))
+			o.duplicates = slices.Insert(o.duplicates, 0, t.describe(same[0]))
 			return
 		}
 	}

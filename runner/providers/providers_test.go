@@ -82,6 +82,8 @@ func TestWhatARepeatedRequestCreates(t *testing.T) {
 		"a declined card":       {"POST /charges", ``, "200 OK", `{"id": "NEW", "status": "declined"}`, ""},
 		"a token endpoint":      {"POST /oauth/token", ``, "200 OK", `{"id": "NEW"}`, ""},
 		"a login anywhere":      {"POST /connect", ``, "201 Created", `{"id": "NEW", "accessToken": "NEW"}`, ""},
+		"a payment's token":     {"POST /payments", ``, "200 OK", `{"id": "NEW", "token": "NEW"}`, object},
+		"the id of a CDN":       {"POST /prices", ``, "200 OK", `{"ok": true, "rayId": "NEW"}`, unknown},
 		"a search":              {"POST /v1/customers/search", ``, "200 OK", `{"id": "NEW", "hits": []}`, ""},
 		"a list":                {"POST /matches", ``, "200 OK", `{"request_id": "NEW", "hits": [{"id": "NEW"}]}`, unknown},
 		"a query of JSON-RPC":   {"POST /rpc", `{"jsonrpc": "2.0", "method": "getBalance"}`, "200 OK", `{"id": "NEW", "result": {"id": "NEW"}}`, ""},
@@ -126,6 +128,12 @@ func TestDuplicatesAreFound(t *testing.T) {
 		"a second refund": {"order": func(s *shop, o order) {
 			id := s.post(web, "/charges", o.key)
 			blindly(func(s *shop, _ order) { s.post(web, "/refunds", id) })(s, o)
+		}},
+		"beside a released hold": {"order": func(s *shop, o order) {
+			blindly(charge)(s, o)
+			if o.isHit {
+				s.exchange(web, "DELETE /holds/*", "", "200 OK\n\n{}").Keys = []string{o.key}
+			}
 		}},
 		"with the usual refund": {"order": func(s *shop, o order) {
 			blindly(charge)(s, o)
@@ -244,6 +252,21 @@ func TestLaterDuplicatesOfAWorkerDoNotExcuseTheFirst(t *testing.T) {
 		}
 		if d.Decided >= s.faults[1].InjectStarted {
 			t.Errorf("the later fault is a suspect of %+v", d)
+		}
+	})
+}
+
+func TestKnownDuplicateHidesNoOtherRoute(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s, o := newShop(handlers{"order": blindly(func(s *shop, o order) {
+			s.post(web, "/accepted", o.key)
+			charge(s, o)
+		})})
+		s.hit("order", 1)
+		o.Check(t.Context())
+		if d := o.Result().Duplicate(); d == nil || d.Route != "web → bank: POST /charges" {
+			t.Errorf("got %+v", o.Result())
 		}
 	})
 }

@@ -55,6 +55,7 @@ func newShop(handlers map[string]func(*shop, order)) (*shop, *providers.Observer
 	config := providers.Config{Patience: patience, Started: s.started, Roles: history.Roles{
 		{Name: "web", Count: 1, Serves: true}, {Name: "worker", Count: 1}, {Name: "bank", Count: 1, External: true},
 	}}
+	config.MayBeKnown = func(route string) bool { return strings.HasSuffix(route, "/accepted") }
 	for name := range handlers {
 		config.Operations = append(config.Operations, name)
 	}

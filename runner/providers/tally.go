@@ -168,7 +168,7 @@ func (t *tally) amountOf(w *work, isSuspect bool) amount {
 	undone := each.Count(w.objects, func(c *call) bool { return t.isUndone[object{c.provider, c.id}] })
 	undone += each.Count(t.vagueUndos, func(c *call) bool {
 		mayBeOwn := slices.Contains(c.keys, w.key) || len(c.keys) == 0 && isSuspect
-		return c.provider == first.provider && c.sent > first.sent && mayBeOwn
+		return mayBeOwn && c.mayTakeBack(first)
 	})
 	return amount{len(w.objects), max(0, len(w.objects)-undone)}
 }
