@@ -11,7 +11,7 @@ import (
 // failures are one problem with one known entry, whichever operations and faults have shown them.
 const DuplicatesCheck = "provider_duplicates"
 
-// SignatureOfDuplicate returns that of a second object at a route.
+// SignatureOfDuplicate returns the signature of the failure in which a route creates a second object.
 func SignatureOfDuplicate(route string) Signature {
 	const maxRoute = 500
 	return Signature(string(history.DoneTwice) + ": " + clip.Line(route, maxRoute))

@@ -188,7 +188,8 @@ func (s Shard) run(ctx context.Context, parent *child.Parent, r *cycle.Runner, r
 		r.Emit(event.Event{Type: event.SeededLossChecked, SeededLoss: &loss})
 		return
 	}
-	var isLastCycle atomic.Bool // it has handed the later ones back, or they would meet the damage that it has left open
+	// A stalled cycle has handed the later ones back to the search. One that has left damage open must not pass its cluster on.
+	var isLastCycle atomic.Bool
 	emit := r.Emit
 	r.Emit = func(e event.Event) {
 		isLastCycle.CompareAndSwap(false, e.Type == event.RoundStalled || e.Type == event.RoundLeftOpen)

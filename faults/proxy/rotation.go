@@ -29,7 +29,7 @@ type endpoint struct {
 
 func (l *Logged) endpoint() endpoint { return endpoint{l.Link, l.Port} }
 
-// Rotation needs the log.
+// Rotation finds the last hit in the log, and the connections that have shared its request. Call it after BeginLog.
 func (p *Proxy) Rotation() Rotation {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -22,7 +22,7 @@ type Repeat struct {
 	Found     int           `json:"found"`
 	Usual     int           `json:"usual"` // for as many attempts
 	First     time.Duration `json:"first"` // the start of its first request
-	// Decided is the time at which a fault has met the request whose lost response has led to it, or else the start of the last one.
+	// Decided is when a fault lost the response that led to the repeat. Without such a fault, it is the start of the last request.
 	Decided time.Duration `json:"decided"`
 }
 

@@ -102,7 +102,7 @@ type Try struct {
 	LoadLimit time.Duration
 	// StallTime is the wait after a round at which a chain hands its later rounds back; 0 for never. It needs a Deadline.
 	StallTime time.Duration
-	// LeftOpen has the signatures of the damage in the database that is neither awaited nor recorded, because other cycles judge it.
+	// LeftOpen has signatures of damage in the database. Other cycles judge that damage, so this one neither awaits nor records it.
 	LeftOpen []metrics.Signature
 
 	experiment *Experiment // adds its stages to those of the schedule; may be nil

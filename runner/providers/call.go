@@ -33,11 +33,10 @@ type call struct {
 	undoes        []string // the ids of objects
 }
 
-// mayTakeBack reports whether an undo that names no object can concern that of another call. The DELETE of a hold leaves a charge.
+// mayTakeBack reports whether an undo without an id may cancel the object of an earlier call. Deleting a hold refunds no charge.
 func (c *call) mayTakeBack(created *call) bool {
-	noun := strings.TrimSuffix(created.action[strings.LastIndex(created.action, " ")+1:], "s")
 	_, name, _ := strings.Cut(c.route, ": ")
-	isRelated := compensationWords.MatchString(wordsOf(name)) || strings.Contains(wordsOf(name), noun)
+	isRelated := compensationWords.MatchString(wordsOf(name)) || strings.Contains(wordsOf(name), nounOf(created.action))
 	return c.provider == created.provider && c.sent > created.sent && isRelated
 }
 

@@ -47,7 +47,12 @@ func wordsOf(name string) string {
 	return strings.ToLower(strings.Join(word.FindAllString(name, -1), " "))
 }
 
-// effect is what a request has done at a provider, as far as it and its response show that.
+// nounOf turns the words of an action, such as "create charges", into "charge".
+func nounOf(action string) string {
+	return strings.TrimSuffix(action[strings.LastIndex(action, " ")+1:], "s")
+}
+
+// effect describes the change that a request has made at a provider. It is inferred from the request and its response.
 type effect struct {
 	kind        history.RepeatKind // empty if it creates nothing
 	id          string             // of what it has created, now or earlier; empty if that is unknown

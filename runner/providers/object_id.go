@@ -30,8 +30,7 @@ var (
 // the other methods may be repeated by their definition.
 func (x exchange) created(action string, result any) (kind history.RepeatKind, id string) {
 	isCreated := x.response.StatusCode == http.StatusCreated
-	noun := strings.TrimSuffix(action[strings.LastIndex(action, " ")+1:], "s")
-	id = idIn(result, noun)
+	id = idIn(result, nounOf(action))
 	switch location := x.response.Header.Get("Location"); {
 	case id != "":
 	case isCreated && location != "":

@@ -177,7 +177,7 @@ func (o *outages) addSlowness(role string) {
 	}
 	if len(all) > 0 {
 		p := profiling
-		if !o.Roles.Of(o.cluster.members(role)[0]).External { // pools are mostly for the own stores
+		if !o.Roles.Of(o.cluster.members(role)[0]).External { // callers mostly have pools for their databases, and not for third parties
 			p = o.priorityOfLengthy(p)
 		}
 		add("slow "+role, slices.Sorted(slices.Values(all)), p)

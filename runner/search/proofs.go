@@ -23,7 +23,8 @@ type proofs struct {
 	guilty  map[metrics.Signature][]failure.Request
 }
 
-// add leaves out a failure that an entry may accept, but not at each request. At another one, it must still fail the campaign.
+// add notes the guilty requests of a cycle. It skips damage that a known entry accepts only at certain requests, because the same damage
+// at any other request must still fail the campaign.
 func (p *proofs) add(r metrics.Record) {
 	coversOperation := func(k metrics.KnownFailure) bool { return k.Request == failure.AnyRequest }
 	for _, s := range r.Failures() {

@@ -4,6 +4,7 @@ package mailserver
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"io"
 	"net"
@@ -14,6 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/network/keyring"
 )
 
 const (
@@ -59,7 +61,7 @@ func serve(ctx context.Context, mails, queries net.Listener, offersTLS bool) (er
 	server.MaxMessageBytes = maxMailSize
 	server.MaxLineLength = maxMailSize // real providers tolerate the long lines of generated HTML
 	if offersTLS {
-		if server.TLSConfig, err = selfSigned(); err != nil {
+		if server.TLSConfig, err = untrustedTLS(); err != nil {
 			return err
 		}
 	}
@@ -75,4 +77,17 @@ func serve(ctx context.Context, mails, queries net.Listener, offersTLS bool) (er
 		return err
 	}
 	return nil
+}
+
+// untrustedTLS has a certificate of an authority that no client knows. The proxy replaces it with one that they trust.
+func untrustedTLS() (*tls.Config, error) {
+	keys, err := keyring.New(nil)
+	if err != nil {
+		return nil, err
+	}
+	certificate, err := keys.Issue(domain)
+	if err != nil {
+		return nil, err
+	}
+	return &tls.Config{Certificates: []tls.Certificate{*certificate}}, nil
 }
