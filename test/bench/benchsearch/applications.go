@@ -3,11 +3,8 @@ package main
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -59,13 +56,9 @@ func awaitVerdict(ctx context.Context, o options, c *campaign, r *result) error 
 	if err := c.run(ctx, o, func(metrics.Record) bool { return false }); err != nil {
 		return err
 	}
-	text, err := os.ReadFile(filepath.Join(c.dir(), reports.SummaryFile))
-	if err != nil {
-		return err
-	}
 	var summary struct{ Verdict metrics.Verdict }
-	if err := json.Unmarshal(text, &summary); err != nil {
-		return fmt.Errorf("read the summary of %s: %w", c.dir(), err)
+	if err := c.readSummary(&summary); err != nil {
+		return err
 	}
 	r.Verdict = summary.Verdict.String()
 	return nil

@@ -45,6 +45,18 @@ type campaign struct {
 
 func (c *campaign) dir() string { return filepath.Join(c.out, campaignID) }
 
+// readSummary decodes the summary of a campaign that has ended.
+func (c *campaign) readSummary(summary any) error {
+	text, err := os.ReadFile(filepath.Join(c.dir(), reports.SummaryFile))
+	if err != nil {
+		return err
+	}
+	if err := json.Unmarshal(text, summary); err != nil {
+		return fmt.Errorf("read the summary of %s: %w", c.dir(), err)
+	}
+	return nil
+}
+
 func (c *campaign) timeLeft() time.Duration {
 	return c.limit - time.Duration(c.spent.Seconds*float64(time.Second))
 }

@@ -66,7 +66,11 @@ func compareFinds(ctx context.Context, o options, builds []build) error {
 	if err != nil {
 		return err
 	}
-	selected := slices.DeleteFunc(slices.Concat(planted, libraries, applicationBugs(), publishedBugs()), func(b bug) bool { return !b.isSelected(o) })
+	races, err := raceBugs()
+	if err != nil {
+		return err
+	}
+	selected := slices.DeleteFunc(slices.Concat(planted, libraries, races, applicationBugs(), publishedBugs()), func(b bug) bool { return !b.isSelected(o) })
 	if len(selected) == 0 {
 		return fmt.Errorf("-bugs: %q matches no bug", o.bugs)
 	}
@@ -113,7 +117,7 @@ func compareFinds(ctx context.Context, o options, builds []build) error {
 
 func (s bugSearch) defaultLimit() time.Duration {
 	switch set := s.bugs[0].set; {
-	case set == clientsSet || set == applicationsSet:
+	case set == clientsSet || set == applicationsSet || set == racesSet:
 		return shortLimit
 	case set == correctSet || s.needsTwin():
 		return plantedLimit
@@ -164,6 +168,9 @@ func (s bugSearch) find(ctx context.Context, o options, c *campaign, results []r
 	if s.bugs[0].set == correctSet {
 		return awaitVerdict(ctx, o, c, &results[0])
 	}
+	if s.bugs[0].set == racesSet {
+		return findRace(ctx, o, c, &results[0])
+	}
 	twin := s.bugs[0].twin()
 	if s.needsTwin() && s.target != twin { // a control searches the twin itself
 		return findByTwin(ctx, o, c, twin, &results[0])
@@ -184,6 +191,9 @@ func printFinds(b build, results []result) {
 		outcome := cmp.Or(r.Objection, "missed")
 		if r.isFound() {
 			outcome = fmt.Sprint("**found** in cycle ", r.Cycle)
+		}
+		if r.IsListed {
+			outcome = "**found** in the summary"
 		}
 		if r.Verdict != "" {
 			outcome = fmt.Sprint("verdict: ", r.Verdict)

@@ -34,7 +34,7 @@ func runLoops(o options, selected []bug, results []result) error {
 	var errs []error
 	fmt.Println("\n" + loopHeader)
 	for _, b := range selected {
-		i := slices.IndexFunc(results, func(r result) bool { return r.isOf(b) && r.isFound() })
+		i := slices.IndexFunc(results, func(r result) bool { return r.isOf(b) && r.isFound() && !r.IsListed })
 		if i < 0 || b.fixed == "" {
 			continue
 		}

@@ -44,7 +44,7 @@ func main() {
 	flag.IntVar(&o.parallel, "parallel", 0, "`NUMBER` of clusters at once; 0 leaves that to chaosctl")
 	flag.DurationVar(&o.limit, "for", 0, "longest `DURATION` of one search (default 70s; with -full, 2m to 5m, by the set) or replay (5m)")
 	flag.BoolVar(&o.isFull, "full", false, "measure the time to each bug")
-	flag.TextVar(o.bugs, "bugs", regexp.MustCompile("^(tuning-[12]|billing|lsm|libraries|clients|engines|applications.*|public)/"), "look for the bugs whose SET/NAME matches `REGEXP`")
+	flag.TextVar(o.bugs, "bugs", regexp.MustCompile("^(tuning-[12]|billing|lsm|libraries|clients|engines|races|applications.*|public)/"), "look for the bugs whose SET/NAME matches `REGEXP`")
 	flag.DurationVar(&o.total, "total", 0, "begin no search for bugs after `DURATION`; the next run goes on from there")
 	flag.BoolVar(&o.repeats, "again", false, "measure again instead of using kept results")
 	flag.IntVar(&o.replays, "replays", twinTries, "`NUMBER` of times that the correct twin repeats a failed cycle")

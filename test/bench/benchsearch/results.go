@@ -31,12 +31,13 @@ type result struct {
 	Objection string `json:"objection,omitempty"` // why the symptom does not count
 	Rejected  int    `json:"rejected,omitempty"`  // failed cycles that the correct twin did not pass
 	Evidence  string `json:"evidence"`
+	IsListed  bool   `json:"listed,omitempty"` // the summary lists a race that fails no cycle
 
 	milestones        // only of applications
 	Verdict    string `json:"verdict,omitempty"` // only of correct applications
 }
 
-func (r result) isFound() bool       { return r.Cycle > 0 && r.Objection == "" }
+func (r result) isFound() bool       { return r.IsListed || r.Cycle > 0 && r.Objection == "" }
 func (r result) log() string         { return r.Evidence + ".log" }
 func (r result) campaignDir() string { return filepath.Join(r.Evidence, campaignID) }
 

@@ -14,7 +14,8 @@ type target struct {
 	packages     string // the published libraries that the program is built on; empty for other systems
 	folder       string // with the description and the source of such a program
 
-	isApplication bool // it has a folder in test/applications, with a description and an installer
+	isApplication    bool // it has a folder in test/applications, with a description and an installer
+	hasErrorOnlyRace bool // its race gives a status 5xx and no damage; the fixed version keeps the mark, for its control
 }
 
 // needsTwin reports whether a failure counts only once the same service without the bug has passed its replay.

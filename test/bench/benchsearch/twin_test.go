@@ -3,6 +3,7 @@ package main
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -50,8 +51,12 @@ func TestEachBugHasItsOwnNameAndADescription(t *testing.T) {
 	if err != nil || len(libraries) < 14 {
 		t.Fatalf("got %d bugs of libraries, %v", len(libraries), err)
 	}
+	races, err := raceBugs()
+	if err != nil || len(races) == 0 {
+		t.Fatalf("got %d races, %v", len(races), err)
+	}
 	isTaken := map[string]bool{} // results are kept by name
-	for _, b := range append(planted, libraries...) {
+	for _, b := range slices.Concat(planted, libraries, races) {
 		text, err := os.ReadFile(b.description())
 		if err != nil || !strings.Contains(string(text), b.planted+b.version) {
 			t.Errorf("%s does not offer %s: %v", b.description(), b.name, err)
