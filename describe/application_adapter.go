@@ -52,12 +52,18 @@ type progress struct {
 	hasChanged bool          // a step that changes something has succeeded
 	owner      *login.Client // that began it
 	fork       *login.Client // its session at the first failure; nil before
+
+	// In the second operation of a race:
+	twin       *login.Client // the session of the first one, if it has the same user
+	pathKey    string        // the key of the first one, if it acts on that one's object as another user
+	isSeparate bool          // it has the key of the first one, but the service cannot tell that it is a repetition
 }
 
 // addTo returns the variables of a node with those of the operation.
 func (p *progress) addTo(v expand.Variables) expand.Variables {
 	v = v.WithSaved(nil) // for maps of its own
 	v.Key = p.seen.Key
+	v.PathKey = p.pathKey
 	v.Value = p.value
 	for name, text := range p.drawn {
 		v.Values[name] = text
@@ -99,11 +105,12 @@ func (a applicationAdapter) Perform(ctx context.Context, n cluster.NodeConfig, c
 		}
 	}
 	result := a.performSteps(ctx, n, c, p, sent)
+	isAbandoned := len(p.seen.Steps) == p.step
 	data := string(jq.AsJSON(a.redactor.LearnedText(p.seen.String())))
 	isUnknown := result.Outcome == cluster.Unknown
 	mayBeRetried := o.Retries > 0 && (isUnknown || p.fork != nil) || application.StepObserver(ctx) != nil
-	if mayBeRetried && result.Outcome != cluster.Acknowledged {
-		p.fork = cmp.Or(p.fork, client.Fork(n.Index))
+	if mayBeRetried && result.Outcome != cluster.Acknowledged && !isAbandoned {
+		p.fork = cmp.Or(p.fork, p.twin, client.Fork(n.Index))
 		p.seen.Attempts = append(slices.Clip(p.seen.Attempts), p.seen.Steps[p.step])
 		a.ledger.suspend(c, p, isUnknown && !o.isRecognizable(p.step))
 	}
@@ -123,7 +130,7 @@ func (a applicationAdapter) beginOperation(n cluster.NodeConfig, c application.C
 	p := &progress{seen: sighting{Name: c.Name, Key: c.Key}, value: fmt.Sprintf("%016x", c.Seed), drawn: map[string]string{}, owner: client}
 	for i, name := range slices.Sorted(maps.Keys(templates)) {
 		v := p.addTo(a.variables(n)).WithClient(client.Number())
-		v.Seed = seedOf(c, maxNamed+i)
+		v = withSeeds(v, c, maxNamed+i)
 		value, err := templates[name].Expand(v)
 		if err != nil {
 			return nil, err
@@ -131,6 +138,9 @@ func (a applicationAdapter) beginOperation(n cluster.NodeConfig, c application.C
 		p.drawn[name] = value
 	}
 	p.save(nil)
+	if c.Cue != nil && c.Cue.First != nil {
+		a.takeOver(c, p)
+	}
 	return p, nil
 }
 
@@ -143,19 +153,28 @@ func (a applicationAdapter) performSteps(ctx context.Context, n cluster.NodeConf
 	announce := func(v expand.Variables) {
 		p.seen.setStep(p.step, o.steps[p.step], v, a.ledger.keepsBodies)
 		if entry == nil {
-			entry = a.ledger.begin(p.seen)
+			entry = a.ledger.begin(p.seen, p.isSeparate)
 		}
 		a.ledger.update(entry, p)
 		reached = append(reached, v.Node)
 	}
-	from := sender{session: a.session, client: cmp.Or(p.fork, p.owner), beforeSend: announce}
+	from := sender{session: a.session, client: cmp.Or(p.fork, p.twin, p.owner), beforeSend: announce}
 	for ; p.step < len(o.steps); p.step++ {
 		step := o.steps[p.step]
-		v := p.addTo(a.variables(n))
-		v.Seed = seedOf(c, p.step)
+		handOver(c, p, n)
+		isCued := c.Cue != nil && c.Cue.Step == p.step
+		if isCued && !c.Cue.Before() {
+			err := fmt.Errorf("step %d was left out, to see what the other operation of a race does alone", p.step+1)
+			result = load.Result{WriteResult: cluster.WriteResult{Outcome: cluster.Unknown, Mismatch: true, Err: err}}
+			break
+		}
+		v := withSeeds(p.addTo(a.variables(n)), c, p.step)
 		got := from.do(ctx, step, request.Call{Variables: v, Timeout: a.timeout, Sent: sent})
 		if len(p.seen.Steps) == p.step { // the login has failed
 			announce(v.WithClient(from.client.Number()))
+		}
+		if isCued {
+			c.Cue.After(got.Result, fmt.Sprint(p.seen.Steps[p.step]))
 		}
 		p.save(got.Saved)
 		p.seen.addResponse(got)
@@ -179,8 +198,14 @@ func (a applicationAdapter) performSteps(ctx context.Context, n cluster.NodeConf
 	return result
 }
 
-// seedOf returns the seed for a step or a value of an operation. It stays odd, and so is never 0.
-func seedOf(c application.Call, index int) uint64 { return c.Seed + 2*uint64(index) }
+// withSeeds sets the seeds for a step or a value of an operation. They stay odd, and so are never 0.
+func withSeeds(v expand.Variables, c application.Call, index int) expand.Variables {
+	v.Seed = c.Seed + 2*uint64(index)
+	if c.Choices != 0 {
+		v.Choices = c.Choices + 2*uint64(index)
+	}
+	return v
+}
 
 // partlyDone returns the outcome of an operation whose step was refused after earlier ones have had their effect.
 func partlyDone(refusal cluster.WriteResult, step int) cluster.WriteResult {

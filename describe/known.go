@@ -84,7 +84,7 @@ func decodeKnown(d *decoder, path string, node ast.Node) (all knownList) {
 var (
 	kindName      = regexp.MustCompile(`^[a-z][a-z0-9_-]{0,63}$`)
 	linkOfRequest = regexp.MustCompile(`^([\w.-]+?) *(?:->|→) *([\w.-]+): *`)
-	requestName   = regexp.MustCompile(`^[\w.-]+ → [\w.-]+: \S`)
+	requestName   = regexp.MustCompile(`^([\w.-]+ → [\w.-]+|race): \S`)
 )
 
 func (k knownFailure) check(m *mistakes, path string) {

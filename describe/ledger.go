@@ -139,20 +139,24 @@ func mayReadBodies(condition string) bool {
 	return usesLists(rest) || strings.Contains(rest, request.OperationVariable)
 }
 
-// begin precedes each attempt.
-func (l *ledger) begin(s sighting) *ledgerEntry {
+// begin precedes each attempt. With isSeparate, it does not join the other attempts with its key.
+func (l *ledger) begin(s sighting, isSeparate bool) *ledgerEntry {
 	if !l.isUsed {
 		return nil
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	id := [...]string{s.Name, s.Key, s.Value}
-	if l.byID[id] == nil {
-		l.byID[id] = &ledgerEntry{text: s.String(), began: time.Now(), beganAt: l.clock, name: s.Name}
-		l.entries = append(l.entries, l.byID[id])
+	e := l.byID[id]
+	if e == nil || isSeparate {
+		e = &ledgerEntry{text: s.String(), began: time.Now(), beganAt: l.clock, name: s.Name}
+		l.entries = append(l.entries, e)
 	}
-	l.byID[id].unrefused++
-	return l.byID[id]
+	if !isSeparate {
+		l.byID[id] = e
+	}
+	e.unrefused++
+	return e
 }
 
 // update shows the steps and values of an operation in flight.
@@ -212,7 +216,7 @@ func (l *ledger) end(e *ledgerEntry, s sighting, outcome cluster.Outcome) {
 // record remembers a change of another workload.
 func (l *ledger) record(name, key, value string, send func() cluster.WriteResult) cluster.WriteResult {
 	s := sighting{Name: name, Key: key, Value: value}
-	e := l.begin(s)
+	e := l.begin(s, false)
 	result := send()
 	l.end(e, s, result.Outcome)
 	return result

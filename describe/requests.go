@@ -218,6 +218,7 @@ func (c *requestCompiler) operation(name string, o *appOperation) operationReque
 	}
 	changes := slices.ContainsFunc(compiled.steps, func(r *request.Request) bool { return !r.IsRead() })
 	compiled.Operation = application.Operation{Name: name, Weight: *cmp.Or(o.Weight, new(1)), Retries: o.Retries, IsRead: o.ReadOnly || !changes}
+	compiled.Steps = len(compiled.steps)
 	return compiled
 }
 

@@ -59,11 +59,21 @@ func NewDatabaseDifference(h *history.History, e history.Effect) DatabaseDiffere
 	case history.HalfDone:
 		d.Written = e.Places(history.PartDone, history.PartBegun)
 		d.Surplus = e.Surplus
+		if e.Race != nil {
+			d.Tables = e.Places(history.PartTwice)
+			d.Written = d.Tables
+		}
+	case history.Duplicated:
+		d.Tables = e.Places(history.PartRepeated)
+	case history.Contested:
+		d.Tables = e.Places(history.PartContested)
 	case history.Incomplete:
 	}
 	d.Hits = []Interruption{}
 	for _, w := range h.FaultWindows {
-		if w.ID == e.Window && len(w.Requests) > 0 {
+		if w.ID == e.Window && e.Race != nil {
+			d.Hits = append(d.Hits, interruptionOfRace(*e.Race, w.Fault))
+		} else if w.ID == e.Window && len(w.Requests) > 0 {
 			hit := w.Requests[0]
 			request := history.RequestName(h.Roles, hit.From, hit.To, hit.Name)
 			d.Hits = append(d.Hits, Interruption{Request: request, Outcome: hit.Outcome, Fault: w.Fault})
@@ -81,10 +91,16 @@ func (d DatabaseDifference) String() string {
 	if more := len(d.Hits) - 1; more > 0 {
 		text += fmt.Sprintf(" (and at %d more)", more)
 	}
-	if d.Kind == history.DoneTwice {
+	switch {
+	case d.Kind == history.DoneTwice:
 		return text + ": too much in " + listPlaces(d.Tables)
-	}
-	if len(d.Surplus) > 0 {
+	case d.Kind == history.Duplicated:
+		return text + ": the same value twice in " + listPlaces(d.Tables)
+	case d.Kind == history.Contested:
+		return text + ": one after the other, one of them is refused, and there is the work of only one in " + listPlaces(d.Tables)
+	case d.Kind == history.HalfDone && d.isOfRace():
+		return text + ": the one that fails leaves too much in " + listPlaces(d.Tables)
+	case len(d.Surplus) > 0:
 		return text + ": a retry completes it, but the first attempt leaves too much in " + listPlaces(d.Surplus)
 	}
 	text += ": too little in " + listPlaces(d.Tables)
@@ -100,6 +116,8 @@ func (d DatabaseDifference) String() string {
 	}
 	return text + "; a retry fails"
 }
+
+func (d DatabaseDifference) isOfRace() bool { return len(d.Hits) > 0 && d.Hits[0].Race != nil }
 
 func listPlaces(places []history.Place) string {
 	const most = 4
@@ -119,7 +137,8 @@ func compareDifferences(a, b DatabaseDifference) int {
 func (c *DatabaseComparison) add(d DatabaseDifference) {
 	i := slices.IndexFunc(c.Differences, func(other DatabaseDifference) bool {
 		hasSameRetry := other.Retry == d.Retry && slices.Equal(other.Surplus, d.Surplus) && slices.Equal(other.Damage, d.Damage)
-		return other.Kind == d.Kind && other.Operation == d.Operation && hasSameRetry && slices.Equal(other.Tables, d.Tables)
+		hasSameKind := other.Kind == d.Kind && other.isOfRace() == d.isOfRace()
+		return hasSameKind && other.Operation == d.Operation && hasSameRetry && slices.Equal(other.Tables, d.Tables)
 	})
 	if i < 0 {
 		c.Differences = append(c.Differences, d)

@@ -19,6 +19,9 @@ func DescribeEffect(w history.FaultWindow, roles history.Roles) string {
 	if w.Facts[history.OperationsAffected] > 0 && w.Point != "" {
 		return hinderedCalls(w)
 	}
+	if w.Races != nil {
+		return fmt.Sprintf("%s meets %s at %d held requests", w.Races.Last.First.Operation, w.Races.Last.DescribeSecond(), w.Facts[history.RequestsHit])
+	}
 	if len(w.Requests) > 0 {
 		return describeRequest(w, roles)
 	}

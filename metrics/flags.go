@@ -85,5 +85,6 @@ func compareRowCounts(x *model.Model) rowCounts {
 
 func isHealedLate(w history.FaultWindow) bool {
 	waitsForService := w.UntilSettled || w.Restarted || w.Action || w.Disk == history.DiskEmpty // a replaced member leaves in the heal
-	return w.ActiveFrom != history.Never && w.IsHealed() && !waitsForService && w.Healed-w.ActiveFrom > w.Planned+healTolerance
+	hasPlan := !waitsForService && w.Races == nil
+	return w.ActiveFrom != history.Never && w.IsHealed() && hasPlan && w.Healed-w.ActiveFrom > w.Planned+healTolerance
 }

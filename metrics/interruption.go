@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"chaosctl/metrics/failure"
+	"chaosctl/metrics/history"
 )
 
 // Interruption is the request to which a failure has been traced, and what a fault did to it.
@@ -18,6 +19,8 @@ type Interruption struct {
 	Steps []TraceStep `json:"steps,omitempty"`
 	// TraceID is that of the hit, or else the first one of the operation.
 	TraceID string `json:"trace_id,omitempty"`
+	// Race is set if the request was held while a second operation ran.
+	Race *history.Race `json:"race,omitempty"`
 }
 
 // TraceStep is one of the requests that the operation of an Interruption has caused, around the one that was hit.
@@ -27,12 +30,16 @@ type TraceStep struct {
 	Outcome string  `json:"outcome,omitempty"` // empty if it got an ordinary response
 	IsHit   bool    `json:"hit,omitempty"`
 
+	IsSecond  bool   `json:"second,omitempty"`    // it belongs to the second operation of a race
 	Statement string `json:"statement,omitempty"` // as in history.Request
 }
 
 // Condition returns the words before and after the request in a title, such as "if the response to" and "is lost".
 func (i Interruption) Condition() (before, after string) {
 	const response = "if the response to"
+	if i.Race != nil {
+		return "if " + i.Race.DescribeSecond() + " runs before", ""
+	}
 	switch i.Outcome {
 	case "request lost":
 		return "if", "is lost"
@@ -91,6 +98,9 @@ func (s Symptom) interruptedBy(i Interruption) Symptom {
 	}
 	s.Title += " " + i.String()
 	s.Request = failure.Request(i.Request)
+	if i.Race != nil { // one race shows at several holds, and is another bug than a fault at any of them
+		s.Request = failure.RaceWith(i.Race.Second.Operation)
+	}
 	return s.withoutAge()
 }
 

@@ -127,7 +127,7 @@ func withWider(all []proposal) []proposal {
 	for _, p := range all {
 		request, enough := p.Request, requestsOfLink
 		switch {
-		case request == "":
+		case request == "", request.IsRace():
 			continue
 		case !p.hasOperations:
 			p.Request = request.WholeLink()

@@ -89,6 +89,7 @@ type Record struct {
 
 	// Database is set if the cycle has compared the changes of operations with undisturbed ones.
 	Database *DatabaseComparison `json:"database,omitempty"`
+	Races    *RaceSummary        `json:"races,omitempty"`
 
 	// Counts has the rows of every node after the first settling, with those of probes. It is nil if count_node0 to 2 say the same.
 	Counts []*int `json:"settled_counts,omitempty"`
@@ -214,6 +215,7 @@ func NewRecordWithoutHistograms(info history.CycleInfo, h *history.History, verd
 	r.Notes = append(limitsOf(x), listedRepeats(h)...)
 	r.UnexpectedResponses = unexpectedResponses(h)
 	r.Database = databaseComparisonOf(h, info.Cycle)
+	r.Races = racesOf(h)
 	if h.HasRows() {
 		r.measureRows(x)
 	} else {

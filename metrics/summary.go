@@ -49,6 +49,7 @@ type Summary struct {
 	Assertions []history.Assertion `json:"assertions,omitempty"` // inside the service, of all cycles
 
 	Database *DatabaseComparison `json:"database,omitempty"` // of all cycles
+	Races    *RaceSummary        `json:"races,omitempty"`    // likewise
 
 	ErrorsWithoutFault map[string]ServerErrors `json:"errors_without_fault,omitempty"` // by operation
 

@@ -66,6 +66,7 @@ type SummaryBuilder struct {
 	responses  responseCounter
 	errors     serverErrorCounter
 	database   databaseCounter
+	races      *RaceSummary
 	search     searchCounter
 	assertions assertionSet
 	failures   ledger
@@ -93,6 +94,7 @@ func (b *SummaryBuilder) Add(r Record) {
 	b.responses.add(r)
 	b.errors.add(r)
 	b.database.add(r)
+	b.races = b.races.with(r.Races)
 	b.search.add(r)
 	b.failures.add(r)
 	b.repeats.add(r)
@@ -177,6 +179,7 @@ func (b *SummaryBuilder) Summary(facts CampaignInfo) Summary {
 	addUnconfirmed(&s, facts.Unconfirmed)
 	addRepetitions(&s, facts, b.hasDiskFaults)
 	b.database.summarize(&s)
+	s.Races = b.races
 	b.responses.summarize(&s)
 	b.errors.summarize(&s)
 	s.OverallPass = s.Verdict == Pass

@@ -47,6 +47,9 @@ func traced(m *model.Model, s Symptom) []Symptom {
 	if len(m.Requests) == 0 {
 		return []Symptom{s}
 	}
+	if suspects := suspectsOf(r, s); len(suspects) > 0 && !slices.ContainsFunc(suspects, func(w history.FaultWindow) bool { return w.Races == nil }) {
+		return []Symptom{tracedToRace(m, s, suspects[len(suspects)-1])}
+	}
 	t := tracer{Traffic: model.NewTraffic(m), m: m, symptom: s, faults: faultsBefore(r, undated(s)), suspects: suspectsOf(r, s)}
 	tasks, areKnown := failedTasks(m, s)
 	s.Met = t.hitsOf(tasks)

@@ -71,7 +71,7 @@ func (p printer) checks(s metrics.Summary) {
 	if excused := s.DescribeExcused(); excused != "" {
 		p.line("  %s", printable(excused))
 	}
-	for _, note := range slices.Concat(repetition.Describe(s), s.Database.Describe(), s.Notes) {
+	for _, note := range slices.Concat(repetition.Describe(s), s.Database.Describe(), s.Races.Describe(), s.Notes) {
 		if slices.Contains(s.Reasons, note) {
 			p.line("  %s %s", p.sign(metrics.Inconclusive), printable(note))
 		} else {

@@ -13,6 +13,7 @@ type EventLine struct {
 	Text     string
 	Note     string // why the event matters
 	Decisive bool
+	IsSecond bool // as in timeline.Event
 	Skipped  int // events before this one that were left out
 
 	Statement string // of SQL
@@ -31,7 +32,7 @@ func EventLines(events []timeline.Event, lines int) []EventLine {
 		}
 		described = append(described, EventLine{
 			At: time.Duration(e.At), Kind: e.Kind, Text: text, Note: printable(printer{}.note(e)), Decisive: e.Decisive, Skipped: i - next,
-			Statement: printable(e.Statement), Origin: origin(e),
+			Statement: printable(e.Statement), Origin: origin(e), IsSecond: e.IsSecond,
 		})
 		next = i + 1
 	}

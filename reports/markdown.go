@@ -38,7 +38,8 @@ func WriteMarkdown(w io.Writer, s metrics.Summary, style Style, limit int) error
 	for _, reason := range reasonsBesideFailures(s) {
 		m.add("- " + markdownText(reason) + "\n")
 	}
-	for _, note := range append(slices.Concat(repetition.Describe(s), s.Database.Describe(), s.Notes, s.Search.Describe(), s.DescribeAssertions()), s.DescribeExercised(), s.DescribeExcused()) {
+	notes := slices.Concat(repetition.Describe(s), s.Database.Describe(), s.Races.Describe(), s.Notes, s.Search.Describe(), s.DescribeAssertions())
+	for _, note := range append(notes, s.DescribeExercised(), s.DescribeExcused()) {
 		if note != "" && !slices.Contains(s.Reasons, note) {
 			m.add("- " + markdownText(note) + "\n")
 		}

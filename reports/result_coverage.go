@@ -42,12 +42,13 @@ func (r result) coverage() []screen.Paragraph {
 	advice, ofLab, notes := r.sortNotes()
 	compared, uncompared := r.Database.DescribeCoverage()
 	tested := slices.Concat(faults, []string{compared, listOf("cycles by guarantee: ", exercised), assertions[0]}, r.gates(metrics.Pass))
-	untested := slices.Concat(ofLab, uncompared, []string{listOf("guarantees: ", unexercised), listOf("not verified: ", unverified)}, missed, assertions[1:])
+	untested := slices.Concat(ofLab, uncompared, r.Races.DescribeWaived(), []string{listOf("guarantees: ", unexercised), listOf("not verified: ", unverified)}, missed, assertions[1:])
 	worth := worthCoverage
 	if len(r.problems) > 0 {
 		worth = worthBackground
 	}
-	return append(r.differences(), []screen.Paragraph{
+	listed := slices.Concat(r.listing("Database", r.Database.DescribeDifferences()), r.listing("Races", r.Races.DescribeErrors()))
+	return append(listed, []screen.Paragraph{
 		paragraph("Advice     ", advice...).Worth(worthAdvice).Keep(2),
 		paragraph("Replayed   ", repetition.Describe(r.Summary)...).Worth(worthAdvice),
 		paragraph("Known      ", r.known.sentences...).Worth(worthCoverage),
@@ -59,10 +60,9 @@ func (r result) coverage() []screen.Paragraph {
 	}...)
 }
 
-// differences returns the first differences of the database that fail no cycle. Beside a problem, the screen has room for one.
-func (r result) differences() (paragraphs []screen.Paragraph) {
+// listing returns the first of some findings that fail no cycle. Beside a problem, the screen has room for one.
+func (r result) listing(title string, all []string) (paragraphs []screen.Paragraph) {
 	const worth = worthCommand + 4 // so that the four lines of the first one outlast the commands
-	all := r.Database.DescribeDifferences()
 	if len(all) == 0 {
 		return nil
 	}
@@ -70,7 +70,7 @@ func (r result) differences() (paragraphs []screen.Paragraph) {
 	if len(r.problems) > 0 {
 		most = 1
 	}
-	label := "Database   "
+	label := fmt.Sprintf("%-*s", labelWidth, title)
 	for i, sentence := range all[:min(len(all), most)] {
 		paragraphs = append(paragraphs, paragraph(label, "- "+sentence).Worth(worth-i))
 		label = strings.Repeat(" ", labelWidth)

@@ -163,11 +163,20 @@ func (p printer) ascii(text, plain string) string {
 const (
 	eventColumns = 120
 	eventPrefix  = 20 // its time and kind
+	secondColumn = 44 // the indentation of the second operation of a race
 )
+
+// columnOf returns the spaces after the prefix of an event.
+func columnOf(e timeline.Event) string {
+	if e.IsSecond {
+		return strings.Repeat(" ", secondColumn)
+	}
+	return ""
+}
 
 // eventDetails prints the lines below an event. Only the guilty request gets the room for its whole statement.
 func (p printer) eventDetails(e timeline.Event) {
-	const indent = eventPrefix + 2
+	indent := eventPrefix + len(columnOf(e)) + 2
 	lines := []string{p.shorten(printable(e.Statement), eventColumns-indent)}
 	if e.IsHit {
 		lines = splitAtSpaces(printable(e.Statement), eventColumns-indent)
@@ -184,11 +193,15 @@ func (p printer) event(e timeline.Event) {
 		// Their ends matter, too.
 		parts = splitAtSpaces(p.shorten(parts[0], 2*(eventColumns-eventPrefix)-eventPrefix), eventColumns-eventPrefix)
 	case len(e.Requests) > 0, e.Kind == timeline.Request: // their words name the nodes
-		parts = splitAtSpaces(printable(strings.ReplaceAll(cmp.Or(e.Words, e.Detail), "→", p.ascii("→", "->"))), eventColumns-eventPrefix)
+		width := eventColumns - eventPrefix - len(columnOf(e))
+		parts = splitAtSpaces(printable(strings.ReplaceAll(cmp.Or(e.Words, e.Detail), "→", p.ascii("→", "->"))), width)
 	case len(e.Labels)+len(e.Contents) == 0, len(e.Detail) > eventColumns, e.Words != "":
 		parts[0] = p.shorten(parts[0], eventColumns-eventPrefix)
 	default: // labels and values must not push the outcome or a node out of the line
 		parts = splitAtSpaces(parts[0], eventColumns-eventPrefix)
+	}
+	for i := range parts {
+		parts[i] = columnOf(e) + parts[i]
 	}
 	text := fmt.Sprintf("%9.3f  %-8s %s", seconds(e.At), e.Kind, strings.Join(parts, "\n"+strings.Repeat(" ", eventPrefix)))
 	if e.Data != "" {

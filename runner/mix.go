@@ -10,11 +10,19 @@ import (
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
 	"chaosctl/runner/cycle"
+	"chaosctl/runner/race"
 	"chaosctl/runner/schedule"
 )
 
 // CheckSuitable returns an error if the system or the lab lacks a capability that a fault of the schedule needs.
 func CheckSuitable(s schedule.Schedule, service system.Kind, place lab.Kind) error {
+	if err := race.CheckSchedule(s); err != nil {
+		return err
+	}
+	return checkNeeds(s, service, place)
+}
+
+func checkNeeds(s schedule.Schedule, service system.Kind, place lab.Kind) error {
 	if err := checkAttached(s, service.Name, place); err != nil {
 		return err
 	}
@@ -49,7 +57,7 @@ func CheckSuitable(s schedule.Schedule, service system.Kind, place lab.Kind) err
 
 // checkKnownToSuit is CheckSuitable for a schedule that the user has not named. It also refuses one that may not reach the system.
 func checkKnownToSuit(s schedule.Schedule, service system.Kind, place lab.Kind) error {
-	if err := CheckSuitable(s, service, place); err != nil {
+	if err := checkNeeds(s, service, place); err != nil {
 		return err
 	}
 	if service.Sharded && s.Quorum > 0 {

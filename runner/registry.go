@@ -18,6 +18,7 @@ import (
 	"chaosctl/metrics/history"
 	"chaosctl/runner/action"
 	"chaosctl/runner/load"
+	"chaosctl/runner/race"
 )
 
 // Registry is chaos.Registry.
@@ -48,6 +49,10 @@ func (r Registry) FaultsFor(service system.Kind) []fault.Kind {
 		if !slices.Contains(taken, a.Name) { // a user's fault keeps its name when a system gains an action
 			kinds = append(kinds, action.Kind(a))
 		}
+	}
+	hasRaceName := slices.ContainsFunc(kinds, func(k fault.Kind) bool { return k.Spec.Name == race.Name })
+	if len(service.Operations) > 0 && service.Roles.AreDifferent() && !hasRaceName {
+		kinds = append(kinds, race.Kind())
 	}
 	return fault.WithPorts(fault.WithRoles(kinds, service.Roles), service.NamedPorts)
 }

@@ -54,6 +54,9 @@ const (
 // kind with only such tactics nowhere else.
 const OnFallibleRequest TargetType = "fallible-request"
 
+// OnPair is each pair of steps that may race. The search uses a kind with only such tactics nowhere else.
+const OnPair TargetType = "pair"
+
 // The targets that come from the description of a service.
 const (
 	OnRole  TargetType = "role"  // a node of each role: for
@@ -73,7 +76,7 @@ const (
 func targetTypes() []TargetType {
 	return []TargetType{
 		OnStep, OnUnsyncedSend, OnFunction, OnLink, OnHTTPLink, OnTimeout,
-		OnRequest, OnHTTPRequest, OnSlowRequest, OnCaller, OnFallibleRequest,
+		OnRequest, OnHTTPRequest, OnSlowRequest, OnCaller, OnFallibleRequest, OnPair,
 		OnRole, OnDisk, OnLease, OnRestart, OnSync, OnAbsence, OnRejoin, OnStall,
 	}
 }

@@ -67,13 +67,18 @@ func (p *Proxy) BeginLog() {
 }
 
 // EndLog returns the requests since BeginLog in the order of their arrival, with names that may be stored.
-func (p *Proxy) EndLog() []Logged {
+func (p *Proxy) EndLog() []Logged { return p.LogSince(time.Time{}) }
+
+// LogSince is EndLog without the requests before a time.
+func (p *Proxy) LogSince(since time.Time) (all []Logged) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	all := make([]Logged, len(p.log))
-	for i, l := range p.log {
-		all[i] = *l
-		all[i].Name = p.catalogs[l.Link].Name(l.Name)
+	for _, l := range p.log {
+		if !l.Sent.Before(since) {
+			named := *l
+			named.Name = p.catalogs[l.Link].Name(l.Name)
+			all = append(all, named)
+		}
 	}
 	return all
 }

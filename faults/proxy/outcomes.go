@@ -12,7 +12,7 @@ func (h *hit) apply(next chunk) error {
 	switch h.rule.rule.Outcome {
 	case RequestLost:
 		h.disconnect()
-	case RequestHeld:
+	case RequestHeld, RequestRaced:
 		h.holdRequest()
 	case RequestFailed:
 		h.sendError()

@@ -17,6 +17,7 @@ type Outcome string
 const (
 	RequestLost    Outcome = "request lost"
 	RequestHeld    Outcome = "request held"
+	RequestRaced   Outcome = "race" // it is held while another operation runs
 	RequestFailed  Outcome = "HTTP error without delivery"
 	ResponseLost   Outcome = "response lost"
 	ResponseHalved Outcome = "response cut in half"
@@ -27,7 +28,7 @@ const (
 )
 
 func (o Outcome) direction() direction {
-	if o == RequestLost || o == RequestHeld || o == RequestFailed || o == ServerError {
+	if o == RequestLost || o == RequestHeld || o == RequestRaced || o == RequestFailed || o == ServerError {
 		return toServer
 	}
 	return toClient

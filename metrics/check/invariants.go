@@ -55,6 +55,9 @@ func invariant(m *model.Model, v history.Invariant) metrics.Finding {
 	if broken != nil {
 		return violation(m, v, broken, held)
 	}
+	if v.WaivedFor != nil {
+		return NotTested("the two steps of a race break it even one after the other")
+	}
 	if waived, _ := v.Violation(); waived != nil && (waived.Final || m.Waives(v, v.Evaluations[len(v.Evaluations)-1])) {
 		return NotTested(beyondPromise)
 	}

@@ -11,6 +11,14 @@ type Request string
 // AnyRequest stands for all requests of an operation.
 const AnyRequest Request = "*"
 
+const racePrefix = "race: "
+
+// RaceWith stands for all requests at which an operation can be held while another one runs.
+func RaceWith(operation string) Request { return Request(racePrefix + operation) }
+
+// IsRace reports whether it is a result of RaceWith.
+func (r Request) IsRace() bool { return strings.HasPrefix(string(r), racePrefix) }
+
 func (r Request) split() (link, name string) {
 	link, name, _ = strings.Cut(string(r), ": ")
 	return link, name
@@ -28,7 +36,7 @@ func (r Request) Covers(other Request) bool {
 	switch {
 	case r == other, r.hasOperationIn(other):
 		return true
-	case other == "" || !strings.Contains(string(r), "*"):
+	case other == "" || other.IsRace() || !strings.Contains(string(r), "*"):
 		return false
 	case r == AnyRequest, r == other.WholeLink():
 		return true

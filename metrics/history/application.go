@@ -23,6 +23,8 @@ type Invariant struct {
 	// Forgotten counts the acknowledged operations that a service without the guarantee durable has lost. It is 1 if the invariant
 	// cannot name them.
 	Forgotten int `json:"forgotten,omitempty"`
+	// WaivedFor is a pair that breaks it even in a serial order. It has no evaluation from then on.
+	WaivedFor *Pair `json:"waived_for,omitempty"`
 }
 
 // Missing describes the operations that an Invariant could not read back.

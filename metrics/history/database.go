@@ -50,6 +50,8 @@ type Effect struct {
 	Surplus []Place `json:"surplus,omitempty"`
 	// Damage has the places whose difference is not harmless, as that in a log or an unused leftover would be.
 	Damage []Place `json:"damage,omitempty"`
+	// Race is set if the parts are those of two steps, compared with their serial orders. IsAcknowledged is then about both.
+	Race *Race `json:"race,omitempty"`
 }
 
 // The values of Effect.Retry.
@@ -88,6 +90,9 @@ const (
 	PartLower   PartState = "lower" // the new rows are there, with a lower number than usual
 	PartDone    PartState = "done"
 	PartTwice   PartState = "twice"
+
+	PartRepeated  PartState = "repeated"  // a race has stored a value twice where a serial order stores different ones
+	PartContested PartState = "contested" // it has the work of one step, although both were acknowledged
 )
 
 // LeftOut is a place that is not compared.
@@ -112,16 +117,24 @@ const (
 	Incomplete EffectKind = "acknowledged, but incomplete"
 	DoneTwice  EffectKind = "done twice"
 	HalfDone   EffectKind = "half done"
+	Duplicated EffectKind = "stored with a duplicate value"
+	Contested  EffectKind = "acknowledged despite a conflict"
 )
 
 // Kind returns "" if the attempt has done everything, or if it has failed and done nothing.
 func (e Effect) Kind() EffectKind {
 	isShort := len(e.Lacking()) > 0
 	switch {
+	case len(e.Places(PartTwice)) > 0 && e.Race != nil && !e.IsAcknowledged:
+		return HalfDone
 	case len(e.Places(PartTwice)) > 0:
 		return DoneTwice
-	case isShort && e.IsAcknowledged:
+	case len(e.Places(PartRepeated)) > 0:
+		return Duplicated
+	case isShort && (e.IsAcknowledged || e.Race != nil):
 		return Incomplete
+	case len(e.Places(PartContested)) > 0:
+		return Contested
 	case isShort && len(e.Places(PartDone, PartBegun)) > 0:
 		return HalfDone
 	}

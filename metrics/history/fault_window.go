@@ -42,6 +42,9 @@ type FaultWindow struct {
 	// Requests lists the first requests between nodes that the fault has hit, if it aims at some. The harness sets it.
 	Requests []RequestHit `json:"requests,omitempty"`
 
+	// Races is set if the fault has let two operations meet.
+	Races *Races `json:"races,omitempty"`
+
 	// Calls lists the first calls of each node that a fault of its disk has hindered.
 	Calls []HinderedCall `json:"calls,omitempty"`
 

@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"slices"
 	"time"
+
+	"chaosctl/metrics/history"
 )
 
 // SlowStart is the default limit of a recovery. A start that takes longer can keep the processors from another cluster for all that time.
@@ -23,6 +25,9 @@ type Survey struct {
 	LagMS int64 `json:"lag_ms,omitempty"`
 	// Deferred are the requests that follow some operation within a second, although no invariant waits for them.
 	Deferred []CausedRequest `json:"deferred,omitempty"`
+	// Pairs are the steps that may race. Contended has the operations that got errors with two clients, and none with one.
+	Pairs     []history.Pair `json:"pairs,omitempty"`
+	Contended []string       `json:"contended,omitempty"`
 
 	// Baselines are the changes of undisturbed operations in an SQL database. They derive from its values, so the search takes them out
 	// before the record is stored.

@@ -70,6 +70,7 @@ func newResult(c *campaign, pages, trials []*cyclePage) result {
 	if compared, leftOut := s.Database.DescribeCoverage(); compared != "" {
 		r.Compared = append([]string{compared}, each.Map(leftOut, func(text string) string { return "not compared: " + text })...)
 	}
+	r.Compared = append(r.Compared, s.Races.Describe()...)
 	link := func(f metrics.Failure) failure {
 		f = problem.Smallest(f)
 		f.Reason = c.withoutFolder(f.Reason)

@@ -35,6 +35,7 @@ const (
 	Stall   Kind = "stall"   // acknowledged work was never done
 	Call    Kind = "call"    // a fault has hindered a call on a file
 	Request Kind = "request" // the operation of a failure has caused a request between nodes
+	Race    Kind = "race"    // a step of a race was sent, released or answered
 	File    Kind = "file"    // a node's database file is damaged
 	Problem Kind = "problem" // the harness or the host had a problem, or a checker found one that has no time
 )
@@ -68,6 +69,7 @@ type Event struct {
 
 	Statement string `json:"statement,omitempty"` // of a Request in SQL, without its values
 	IsHit     bool   `json:"hit,omitempty"`       // it is the guilty Request
+	IsSecond  bool   `json:"second,omitempty"`    // it belongs to the second operation of a race, and stands beside those of the first
 	Frame     string `json:"frame,omitempty"`     // the first own function in the stack of a line
 	Location  string `json:"location,omitempty"`  // the file and line of that frame
 	TraceID   string `json:"trace_id,omitempty"`  // of a line, or of the operation at its guilty Request

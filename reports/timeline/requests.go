@@ -1,8 +1,10 @@
 package timeline
 
 import (
+	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
@@ -26,20 +28,53 @@ func requestEvents(s metrics.Symptom) (events []Event) {
 	}
 	steps := s.Interruption.Steps
 	hit := slices.IndexFunc(steps, func(step metrics.TraceStep) bool { return step.IsHit })
-	for i, step := range steps {
+	positions := map[bool]int{}
+	for _, step := range steps {
 		e := moment(Request, fromMilliseconds(step.AtMS))
 		e.Key = s.Interruption.Key
 		e.Detail = step.Request
 		e.Note = step.Outcome
 		e.Statement = step.Statement
 		e.IsHit = step.IsHit
+		e.IsSecond = step.IsSecond
 		if step.IsHit {
 			e.TraceID = s.Interruption.TraceID
 			e.Note = "hit: " + step.Outcome
 		}
-		e.Priority = firstPriority + max(i-hit, hit-i)/2
+		distance := positions[step.IsSecond] - hit // the second operation of a race mostly does the same at the same position
+		positions[step.IsSecond]++
+		e.Priority = firstPriority + max(distance, -distance)/2
 		events = append(events, e)
 	}
+	if race := s.Interruption.Race; race != nil {
+		events = append(events, raceEvents(*race)...)
+	}
+	return events
+}
+
+// raceEvents returns the start and the response of both steps, and the release of the held request.
+func raceEvents(r history.Race) (events []Event) {
+	add := func(at time.Duration, isSecond bool, detail string) {
+		e := moment(Race, at)
+		e.Detail = detail
+		e.IsSecond = isSecond
+		e.Priority = firstPriority
+		events = append(events, e)
+	}
+	names := []string{r.First.Operation, r.DescribeSecond()}
+	for i, step := range []history.OperationStep{r.First, r.Second} {
+		racer := r.Racers[i]
+		response := "is not acknowledged"
+		if racer.IsAcknowledged {
+			response = "is acknowledged"
+		}
+		if racer.Code != 0 {
+			response += fmt.Sprintf(": status %d", racer.Code)
+		}
+		add(racer.Began, i == 1, fmt.Sprintf("%s sends step %d", names[i], step.Number))
+		add(racer.Ended, i == 1, names[i]+" "+response)
+	}
+	add(r.Released, false, "the held request goes on")
 	return events
 }
 

@@ -77,7 +77,7 @@ func (f *requestFacts) narrowing(known []metrics.KnownFailure) *metrics.Narrowin
 // learn adds the guilty and the passed requests of a cycle or a trial.
 func (f *requestFacts) learn(r metrics.Record, signature metrics.Signature) {
 	for _, s := range slices.Concat(r.Symptoms, r.Failures()) { // earlier facts may have made a hit guilty
-		if s.Signature.WithAnyMessage() == signature && s.Interruption != nil && !s.IsUnlinked && !f.isGuilty(s.Interruption.Request) {
+		if s.Signature.WithAnyMessage() == signature && isAtFaultyRequest(s) && !f.isGuilty(s.Interruption.Request) {
 			f.guilty = append(f.guilty, metrics.Interruption{
 				Request: s.Interruption.Request, Outcome: s.Interruption.Outcome, Operation: s.Interruption.Operation,
 			})
@@ -92,6 +92,11 @@ func (f *requestFacts) learn(r metrics.Record, signature metrics.Signature) {
 			f.passed[reproducer.Try{Request: history.RequestName(r.Roles, hit.From, hit.To, hit.Name), Outcome: hit.Outcome}] = true
 		}
 	}
+}
+
+// isAtFaultyRequest reports whether a fault at one request explains a symptom. The request at which a race was held has not failed.
+func isAtFaultyRequest(s metrics.Symptom) bool {
+	return s.Interruption != nil && !s.IsUnlinked && !s.Request.IsRace()
 }
 
 // learnFromCrashes counts a request as tried if its caller crashes there. No trial could show more, because the crash ends it. The
@@ -244,7 +249,7 @@ func (n *narrower) controlFor(w history.FaultWindow) (reproducer.Case, error) {
 // needsNarrowing reports whether a failure has candidates, or an entry for a request may yet accept it. A failure that shows another
 // guilty request may also decide between the candidates of earlier cycles.
 func (r *reducer) needsNarrowing(record metrics.Record, s metrics.Symptom) bool {
-	if facts := r.facts[s.Signature.WithAnyMessage()]; facts != nil && s.Interruption != nil && !s.IsUnlinked && !facts.isGuilty(string(s.Request)) {
+	if facts := r.facts[s.Signature.WithAnyMessage()]; facts != nil && isAtFaultyRequest(s) && !facts.isGuilty(string(s.Request)) {
 		return true
 	}
 	mayBeAtRequest := len(s.Candidates) > 0 || len(r.entriesForRequests(s)) > 0

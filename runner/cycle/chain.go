@@ -8,6 +8,7 @@ import (
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/profile"
 	"chaosctl/runner/clients"
+	"chaosctl/runner/race"
 )
 
 // progress says how a cycle goes on after a stage of load.
@@ -92,13 +93,11 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 		if followsSolo {
 			c.clear(soloWindows)
 		}
-		if c.stall.hasHandedOver.Load() {
+		if c.stall.hasHandedOver.Load() || c.plan.Policy.EndsEarly && c.audit.hasWaiver() {
 			return progress{next: len(c.plan.Schedule.Rounds)}, nil
 		}
 		soloWindows = c.countWindows()
-		err := c.database.observe(ctx, c.plan.Schedule.Rounds[at.next], func(ctx context.Context) error {
-			return c.faults.runRound(ctx, at.next, roundLoad{part: part, probes: probes, bursts: bursts})
-		})
+		err := c.runRound(ctx, at.next, roundLoad{part: part, probes: probes, bursts: bursts})
 		c.solo.add(c.plan.Schedule.Rounds[at.next], c.lastFaultHadEffect())
 		if err == nil && c.database.endsCycle() {
 			return progress{next: len(c.plan.Schedule.Rounds)}, nil
@@ -109,6 +108,14 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 			return at, err
 		}
 	}
+}
+
+func (c *chain) runRound(ctx context.Context, index int, load roundLoad) error {
+	round := c.plan.Schedule.Rounds[index]
+	if plan, isRace := race.PlanOf(round); isRace {
+		return c.runRace(ctx, load.bursts, index, plan)
+	}
+	return c.database.observe(ctx, round, func(ctx context.Context) error { return c.faults.runRound(ctx, index, load) })
 }
 
 // nextWorthwhile returns the first round from a given one that the cycle has time for, or else the number of rounds.

@@ -91,16 +91,23 @@ func (d *databaseObserver) configOf(app application.Server) effects.Config {
 			config.Retried = append(config.Retried, o.Name)
 		}
 	}
-	for node := range d.plan.Settings.Nodes {
-		role := d.plan.System.Roles.Of(node)
-		isDatabase := slices.ContainsFunc(d.sampler.Servers, func(s sqlstate.Server) bool { return s.Node == node })
-		isWorker := !role.Serves && role.IsTested() && !isDatabase
-		config.HasWorkers = config.HasWorkers || isWorker
-	}
+	config.HasWorkers = d.hasWorkers()
 	invariants := d.invariants()
 	config.HasInvariants = len(invariants) > 0
 	config.AwaitsWork = slices.ContainsFunc(invariants, holdsEventually)
 	return config
+}
+
+// hasWorkers reports whether a role may do work after a response.
+func (d *databaseObserver) hasWorkers() bool {
+	for node := range d.plan.Settings.Nodes {
+		role := d.plan.System.Roles.Of(node)
+		isDatabase := slices.ContainsFunc(d.sampler.Servers, func(s sqlstate.Server) bool { return s.Node == node })
+		if !role.Serves && role.IsTested() && !isDatabase {
+			return true
+		}
+	}
+	return false
 }
 
 func (d *databaseObserver) invariants() []history.Invariant {
@@ -144,7 +151,18 @@ func (d *databaseObserver) awaitWork(ctx context.Context, operation string) {
 	}
 }
 
+// comparePair returns nil if the cycle compares nothing. Call it while no other operation runs.
+func (d *databaseObserver) comparePair(ctx context.Context, pair history.Pair, window string) *effects.PairComparison {
+	if d.observer != nil {
+		d.learn(ctx)
+	}
+	return d.observer.ComparePair(ctx, pair, window, func() func() { return d.stall.begin("") })
+}
+
 func (d *databaseObserver) record() {
+	if d.observer == nil {
+		return
+	}
 	result := d.observer.Result()
 	d.rec.withHistory(func(h *history.History) { h.Database = result })
 }
@@ -231,13 +249,19 @@ func (d *databaseObserver) rest(ctx context.Context) bool {
 
 // alone calls do while the liveness check sends no operations, which would change the database too.
 func (d *databaseObserver) alone(ctx context.Context, do func()) {
-	suspended, resume := context.WithCancel(ctx)
+	_, resume := d.suspendChecks(ctx)
 	defer resume()
+	do()
+}
+
+// suspendChecks is alone until resume is called. Calls of alone within that time need the returned context.
+func (d *databaseObserver) suspendChecks(ctx context.Context) (_ context.Context, resume func()) {
+	suspended, resume := context.WithCancel(ctx)
 	if monitor := d.work.liveness.monitor; monitor != nil {
-		monitor.Suspend(suspended)
+		suspended = monitor.Suspend(suspended)
 	}
 	d.work.liveness.awaitIdle(ctx)
-	do()
+	return suspended, resume
 }
 
 // endsCycle reports whether a further round would only hide the cause of a failure, or meet a service that no longer works.
@@ -284,21 +308,26 @@ func (d *databaseObserver) Ended(since time.Duration) (ended []history.Operation
 	return direct.Ended(since), isIdle
 }
 
-// InvariantsHold implements effects.Service. An invariant that has never held may only need more load, and does not count.
+// InvariantsHold implements effects.Service.
 func (d *databaseObserver) InvariantsHold(ctx context.Context) bool {
+	return len(d.brokenInvariants(ctx)) == 0
+}
+
+// brokenInvariants evaluates all once. One that has never held may only need more load, and does not count.
+func (d *databaseObserver) brokenInvariants(ctx context.Context) (broken []history.Invariant) {
 	since := d.rec.started.Add(d.work.freshFrom)
 	for _, p := range d.work.pending(true) {
 		if p.isJudged && d.audit.ask(ctx, p.Name, p.node, since).IsBroken() {
-			return false
+			broken = append(broken, p.Invariant)
 		}
 	}
-	for _, v := range d.invariants() {
+	for i, v := range d.invariants() {
 		isBroken := func(node int) bool { return d.audit.ask(ctx, v.Name, node, since).IsBroken() }
-		if holdsAlways(v) && slices.ContainsFunc(d.audit.nodesOf(v), isBroken) {
-			return false
+		if holdsAlways(v) && !d.audit.isWaived(i) && slices.ContainsFunc(d.audit.nodesOf(v), isBroken) {
+			broken = append(broken, v)
 		}
 	}
-	return true
+	return broken
 }
 
 // Elapsed implements effects.Service.

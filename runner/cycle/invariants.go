@@ -192,7 +192,7 @@ func (a *audit) startEach(ctx context.Context, selects func(history.Invariant) b
 	var running sync.WaitGroup
 	for i, v := range a.auditor.Invariants() {
 		for _, node := range a.nodesOf(v) {
-			if selects(v) {
+			if selects(v) && !a.isWaived(i) {
 				running.Go(func() { do(func() history.Evaluation { return a.evaluate(ctx, i, v.Name, node) }) })
 			}
 		}
@@ -292,6 +292,9 @@ func (a *audit) mustHoldAlways(name string) bool {
 func (a *audit) record(index int, e history.Evaluation) {
 	a.rec.withHistory(func(h *history.History) {
 		v := &h.Invariants[index]
+		if v.WaivedFor != nil {
+			return
+		}
 		place := len(v.Evaluations)
 		for place > 0 && v.Evaluations[place-1].Ended > e.Ended {
 			place--
@@ -344,6 +347,6 @@ func (a *audit) allowsReuse() bool {
 	}
 	return a.auditor.Remembered() < maxRemembered && !slices.ContainsFunc(a.rec.history.Invariants, func(v history.Invariant) bool {
 		broken, _ := v.Violation()
-		return broken != nil || len(v.Evaluations) == 0 || !v.Evaluations[len(v.Evaluations)-1].Holds
+		return broken != nil || v.WaivedFor != nil || len(v.Evaluations) == 0 || !v.Evaluations[len(v.Evaluations)-1].Holds
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"chaosctl/metrics/history"
 	"chaosctl/runner/clients"
 	"chaosctl/runner/providers"
+	"chaosctl/runner/race"
 )
 
 // providerObserver looks for the work that an application has done twice at an external role. It implements providers.Service.
@@ -26,7 +27,8 @@ type providerObserver struct {
 func (p *providerObserver) begin() {
 	roles := p.plan.System.Roles
 	hasProvider := slices.ContainsFunc(roles, func(r history.Role) bool { return r.External })
-	if !hasProvider || p.requests.proxy == nil || p.load.workload.BeginAgain == nil || p.plan.Policy.IsControl {
+	mayRepeat := p.plan.Policy.IsControl || race.IsIn(p.plan.Schedule) // a race sends steps twice by itself
+	if !hasProvider || p.requests.proxy == nil || p.load.workload.BeginAgain == nil || mayRepeat {
 		return
 	}
 	p.requests.proxy.Transcribe(func(l proxy.Link) bool { return roles.Of(l.To).External && !roles.Of(l.From).External })

@@ -9,6 +9,7 @@ import (
 	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/clients"
+	"chaosctl/runner/race"
 	"chaosctl/runner/schedule"
 )
 
@@ -70,8 +71,9 @@ func aimOf(round schedule.Round) (_ soloAim, isAimed bool) {
 	if round.Operation() == "" || len(round.Faults) != 1 {
 		return soloAim{}, false
 	}
+	_, isRace := race.PlanOf(round)
 	f := round.Faults[0]
-	return soloAim{round.Operation(), f.Param("request"), f.Param("nth"), f.Param("peers")}, true
+	return soloAim{round.Operation(), f.Param("request"), f.Param("nth"), f.Param("peers")}, !isRace
 }
 
 // add takes a round that has run.

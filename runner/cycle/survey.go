@@ -6,10 +6,12 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/profile"
 	"chaosctl/runner/clients"
+	"chaosctl/runner/load/application"
 	"chaosctl/runner/profiler"
 	"chaosctl/runner/schedule"
 )
@@ -48,6 +50,9 @@ func (s *surveyor) run(ctx context.Context, bursts *clients.Bursts) {
 		return
 	}
 	s.profile.survey.Baselines = s.database.survey(ctx)
+	if app, hasPairs := s.plan.Server.(application.Pairer); hasPairs && s.load.workload.BeginCued != nil {
+		s.profile.survey.Pairs = app.Pairs()
+	}
 	s.measure(ctx, func(name string) history.Operation {
 		op, _ := bursts.SendAlone(ctx, name, nil)
 		return op
@@ -129,13 +134,27 @@ func (s *surveyor) capacity(ctx context.Context, latency time.Duration) int {
 		if len(unserved) == 0 && longest-latency > maxQueueing { // the new clients have had to log in
 			longest, unserved = s.sendTogether(ctx, more, "")
 		}
-		hasRace := served == 1 && slices.ContainsFunc(unserved, isDefect) // a deadlock is slow too
-		if !hasRace && (longest-latency > maxQueueing || s.isOverloaded(ctx, served, unserved)) {
+		if served == 1 && s.noteLeads(unserved) { // a deadlock is slow too
+			if !slices.ContainsFunc(unserved, isDefect) { // it may still be overload, which more clients would only add to
+				return more
+			}
+		} else if longest-latency > maxQueueing || s.isOverloaded(ctx, served, unserved) {
 			break
 		}
 		served = more
 	}
 	return served
+}
+
+// noteLeads takes the operations of two clients that were not served. It reports whether one got an error, which may come from a race.
+func (s *surveyor) noteLeads(unserved []history.Operation) bool {
+	survey := &s.profile.survey
+	for _, op := range unserved {
+		if op.Code != 0 {
+			survey.Contended = each.AppendNew(survey.Contended, op.ID)
+		}
+	}
+	return len(survey.Contended) > 0
 }
 
 // isDefect reports whether a service has failed a request without a sign of overload, such as a timeout or status 503.

@@ -92,7 +92,7 @@ func (w *workChecker) pending(hasLoadBegun bool) (all []*pendingInvariant) {
 	w.rec.withHistory(func(h *history.History) {
 		hasDrivers := hasLoadBegun && slices.ContainsFunc(h.Drivers, runsDuringLoad)
 		for i, v := range h.Invariants {
-			if !v.Eventually || isOverdue(v) {
+			if !v.Eventually || isOverdue(v) || v.WaivedFor != nil {
 				continue
 			}
 			hasHeld := slices.ContainsFunc(v.Evaluations, func(e history.Evaluation) bool { return e.Holds })

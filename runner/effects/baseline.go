@@ -20,6 +20,7 @@ type Knowledge struct {
 	Unlearned []string
 	LeftOut   []history.LeftOut
 	Catalog   sqlstate.Catalog
+	Readers   readers
 
 	lasting   map[string]bool // the differences that have outlasted a wait, as describe names them
 	confirmed map[string]bool // those that have had their controls

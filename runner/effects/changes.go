@@ -29,6 +29,8 @@ const (
 	amountLowered measure = "amount lowered"
 	// amountAdded is the sum in new rows.
 	amountAdded measure = "amount added"
+	// valuesRepeated counts the new values of a column that another changed row has got too. Only races compare it.
+	valuesRepeated measure = "values repeated"
 )
 
 func (m measure) isOfRows() bool { return m == rowsAdded || m == rowsRemoved }
@@ -78,12 +80,21 @@ func isNear(a, b float64) bool {
 
 // changesBetween leaves out a table that only one of the samples has, or whose columns differ.
 func changesBetween(before, after *sqlstate.Sample) changes {
+	return measureChanges(before, after, nil)
+}
+
+// changesWithRepeats is changesBetween with the measure valuesRepeated.
+func changesWithRepeats(before, after *sqlstate.Sample) changes {
+	return measureChanges(before, after, map[quantity]bool{})
+}
+
+func measureChanges(before, after *sqlstate.Sample, hasValue map[quantity]bool) changes {
 	all := changes{}
 	for name, now := range after.Tables {
 		if before.Tables[name] == nil {
 			continue
 		}
-		t := tableChanges{changes: all, name: name, noValues: noValues()}
+		t := tableChanges{changes: all, name: name, noValues: noValues(), hasValue: hasValue}
 		t.then, t.now = now.Since(before.Tables[name])
 		switch {
 		case t.now == nil:
@@ -107,6 +118,7 @@ type tableChanges struct {
 	name      sqlstate.Object
 	then, now *sqlstate.SampledTable // without the rows that have stayed the same
 	noValues  []sqlstate.Cell
+	hasValue  map[quantity]bool // nil unless repeated values are counted
 }
 
 func (t tableChanges) add(column string, m measure, n float64) {
@@ -195,7 +207,16 @@ func (t tableChanges) addUpdate(before, row int) {
 }
 
 func (t tableChanges) addValue(c sqlstate.Column, cell sqlstate.Cell) {
-	if !c.IsNumber && !c.IsTime && !slices.Contains(t.noValues, cell) {
-		t.changes[quantity{Table: t.name, Column: c.Name, Measure: cellsSet, Value: cell}]++
+	if c.IsTime || slices.Contains(t.noValues, cell) {
+		return
+	}
+	q := quantity{Table: t.name, Column: c.Name, Measure: cellsSet, Value: cell}
+	if !c.IsNumber {
+		t.changes[q]++
+	}
+	if t.hasValue[q] {
+		t.add(c.Name, valuesRepeated, 1)
+	} else if t.hasValue != nil {
+		t.hasValue[q] = true
 	}
 }

@@ -25,8 +25,8 @@ func anyWord(words string) *regexp.Regexp {
 
 // readers has the tables that the statements of a service have read, without their schemas and in lower case.
 type readers struct {
-	ofReads []string // in the operations that change nothing
-	ofAll   []string
+	OfReads []string // in the operations that change nothing
+	OfAll   []string
 }
 
 // weight says which differences at a place are damage. Its zero value is for new rows that matter: any difference, apart from the
@@ -52,10 +52,10 @@ func (b *baseline) weigh(q quantity, r readers) weight {
 	column := sqlstate.SnakeCase(q.Column)
 	hasStock := b.has(func(other quantity, _ term) bool { return other.Table == q.Table && other.Measure == amountLowered })
 	isBookkeeping := bookkeepingTable.MatchString(name) && !hasStock && !b.hasAmount(q.Table, amountRaised)
-	isRead := slices.Contains(r.ofAll, q.Table.SourceName())
+	isRead := slices.Contains(r.OfAll, q.Table.SourceName())
 	mayBeLog := !isRead && !q.Table.SuggestsLedger() && b.onlyAppendsTo(q.Table) && b.changesOther(q.Table, func(sqlstate.Object) bool { return true })
 	isReadBack := func(other sqlstate.Object) bool {
-		return slices.Contains(r.ofReads, other.SourceName()) && !bookkeepingTable.MatchString(sqlstate.SnakeCase(other.Table))
+		return slices.Contains(r.OfReads, other.SourceName()) && !bookkeepingTable.MatchString(sqlstate.SnakeCase(other.Table))
 	}
 	switch {
 	case isBookkeeping, bookkeepingColumn.MatchString(column), versionColumn.MatchString(column), mayBeLog && logTable.MatchString(name):

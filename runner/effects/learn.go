@@ -74,10 +74,11 @@ func (o *Observer) learnWeights(ctx context.Context) {
 	}
 	var r readers
 	if len(o.Reads) > 0 {
-		r.ofReads = o.TakeSources()
+		r.OfReads = o.TakeSources()
 	}
 	o.InvariantsHold(ctx)
-	r.ofAll = slices.Concat(ofOthers, r.ofReads, o.TakeSources())
+	r.OfAll = slices.Concat(ofOthers, r.OfReads, o.TakeSources())
+	o.Readers = r
 	for _, b := range o.Baselines {
 		for q := range b.Terms {
 			b.Weights[q] = b.weigh(q, r)

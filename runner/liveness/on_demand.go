@@ -72,16 +72,23 @@ func (m *Monitor) Postpone(ctx context.Context) (resume func()) {
 	return sync.OnceFunc(func() { m.postponements.Add(-1) })
 }
 
-// Suspend waits for the running check. It then keeps the clients and further checks from sending requests, until ctx ends.
-func (m *Monitor) Suspend(ctx context.Context) {
+// Suspend waits for the running check. It then keeps the clients and further checks from sending requests, until ctx ends. A further
+// call with the returned context does nothing.
+func (m *Monitor) Suspend(ctx context.Context) context.Context {
+	if ctx.Value(suspendedKey{}) != nil {
+		return ctx
+	}
 	select {
 	case m.turn <- struct{}{}:
 	case <-ctx.Done():
-		return
+		return ctx
 	}
 	release := m.config.Clients.HoldAll()
 	context.AfterFunc(ctx, func() {
 		release()
 		<-m.turn
 	})
+	return context.WithValue(ctx, suspendedKey{}, true)
 }
+
+type suspendedKey struct{}

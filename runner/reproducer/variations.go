@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"chaosctl/faults/fault"
+	"chaosctl/metrics/failure"
+	"chaosctl/runner/race"
 	"chaosctl/runner/schedule"
 )
 
@@ -39,6 +41,12 @@ const (
 func (c Case) Variations(kinds []fault.Kind, request string) []Variation {
 	if c.CrashPoints > 0 || len(c.Rounds) == 0 {
 		return nil
+	}
+	if failure.Request(request).IsRace() { // a fix may only have moved the window
+		allHolds := c.Replacing(func(_ int, f fault.Fault) fault.Fault {
+			return WithParams(f, map[string]string{"holds": string(race.AllHolds)})
+		})
+		return []Variation{{Case: allHolds, Name: "if another request is held", Tries: 1}}
 	}
 	all := append(c.withOtherOutcomes(kinds, request),
 		Variation{Case: c.quiet(), Name: "with one client, at a quiet moment", Tries: quietTries},

@@ -140,7 +140,11 @@ func (g *Generator) Learn(c Cycle, r metrics.Record) (tried []string) {
 			}
 		}
 	}
-	if last := reached[len(reached)-1].target; last.aim.request != "" && r.Verdict == metrics.Fail {
+	switch last := reached[len(reached)-1].target; {
+	case r.Verdict != metrics.Fail:
+	case last.isRace:
+		last.hasFailed = !metrics.HasOnlyKnownFailures(r)
+	case last.aim.request != "":
 		g.sweep.postpone(last, r)
 	}
 	return tried
@@ -168,6 +172,7 @@ func (g *Generator) observe(r metrics.Record, load setup, isSurvey bool) {
 	g.outages.add(r)
 	if opens && hasSurvey {
 		g.sweep.add(r)
+		g.races.add(r.Profile.Survey)
 	}
 }
 

@@ -16,6 +16,7 @@ type Generator struct {
 	places   places
 	outages  outages
 	sweep    sweep
+	races    races
 	repeats  repeatCounts
 	proofs   *proofs
 	clusters int
@@ -29,7 +30,8 @@ func New(c Config) *Generator {
 	s := newService(c)
 	g := &Generator{service: s, places: newPlaces(s), repeats: newRepeatCounts()}
 	g.proofs = &proofs{service: s, guilty: map[metrics.Signature][]failure.Request{}}
-	g.sweep = sweep{service: s, proofs: g.proofs}
+	g.races = races{service: s}
+	g.sweep = sweep{service: s, proofs: g.proofs, races: &g.races}
 	g.outages = outages{service: s, hanging: map[*target]string{}}
 	if !c.Surveys {
 		g.addTargets()
@@ -137,6 +139,7 @@ type clusterAge struct {
 // the turn.
 func (g *Generator) nextCycle(earlier []Cycle, remaining time.Duration, age clusterAge) (Cycle, bool) {
 	g.sweep.prioritize(remaining)
+	g.races.prioritize(g.sweep.cycles > 0)
 	avoided := g.repeats.drawAvoided(g.random)
 	isSweepWaiting := g.sweep.awaitsCluster()
 	fits := func(t *target) bool {
@@ -167,6 +170,9 @@ func (g *Generator) nextCycle(earlier []Cycle, remaining time.Duration, age clus
 	}
 	if first.activity().name == sweeping {
 		g.sweep.cycles++
+	}
+	if first.isRace {
+		g.races.cycles++
 	}
 	c := writeChain(g.service, first, avoided, remaining)
 	if first.isSolo {

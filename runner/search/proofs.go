@@ -30,7 +30,7 @@ func (p *proofs) add(r metrics.Record) {
 	for _, s := range r.Failures() {
 		entries := metrics.SuspectedKnown(p.Known, r, s)
 		isSameAnywhere := len(entries) == 0 || slices.ContainsFunc(entries, coversOperation)
-		if s.Checker == metrics.AllOrNothingCheck && s.Request != "" && isSameAnywhere {
+		if s.Checker == metrics.AllOrNothingCheck && s.Request != "" && !s.Request.IsRace() && isSameAnywhere {
 			p.guilty[s.Signature] = each.AppendNew(p.guilty[s.Signature], s.Request)
 		}
 	}

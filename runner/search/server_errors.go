@@ -8,9 +8,9 @@ import (
 	"chaosctl/faults/fault"
 )
 
-// NeedsProfile reports whether a kind is of use only at the requests for which a profile lists errors. Elsewhere it would mostly miss.
+// NeedsProfile reports whether a kind is of use only at the errors or the pairs that a profile lists. Elsewhere it would mostly miss.
 func NeedsProfile(k fault.Kind) bool {
-	isOther := func(t fault.Tactic) bool { return t.Target != fault.OnFallibleRequest }
+	isOther := func(t fault.Tactic) bool { return t.Target != fault.OnFallibleRequest && t.Target != fault.OnPair }
 	return len(k.Tactics) > 0 && !slices.ContainsFunc(k.Tactics, isOther)
 }
 

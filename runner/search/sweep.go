@@ -35,6 +35,7 @@ const (
 type sweep struct {
 	*service
 	proofs  *proofs
+	races   *races
 	targets []*target // in their order
 	changes int       // how many of the first targets belong to the stages mainChanges and minorChanges
 	cycles  int       // that it has begun
@@ -128,6 +129,9 @@ func (w *sweep) prioritize(remaining time.Duration) {
 	isWaiting := slices.ContainsFunc(w.targets, func(t *target) bool { return t.isStalled || isOpenTry(t) })
 	for i, t := range w.targets {
 		spent := t.activity().spent
+		if !w.Elastic { // the races have then taken its place, and the tests of the guarantees are waiting for both
+			spent += w.races.spent()
+		}
 		hasEarlyTime := i < w.changes || spent < headStart
 		hasTime := isEarly && hasEarlyTime || spent+w.waited < headStart
 		switch {

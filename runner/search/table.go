@@ -21,6 +21,7 @@ const (
 	profiling                  // the try finds further targets, or takes so long that it must begin early
 	forVerdict                 // the verdict needs the try, as for the test of a guarantee
 	swept                      // the try belongs to the head start of the sweep
+	paired                     // the try is an early race, which follows the first chain of the sweep
 	lengthy                    // the try mostly waits, and so runs beside the sweep
 )
 
@@ -38,6 +39,7 @@ type setup struct {
 	observes       profile.Subject
 	isAlone        bool // the cycle has one move
 	isSolo         bool // one operation runs at a time
+	isRace         bool // two operations meet in each round
 	isAtFailure    bool // another outcome at its request has stalled or failed the campaign, so it would probably end its chain
 	hasLargeValues bool
 	ownsCluster    bool // the cluster has one cycle
@@ -195,13 +197,13 @@ func (tb *table) awaits(least priority) bool {
 
 // next returns the accepted target that should begin the next cycle, or nil. It takes the first of these groups that has one:
 //
-//  1. The lengthy tries, once the sweep has begun, and then the sweep during its head start.
+//  1. The lengthy tries and the early races, once the sweep has begun, and then the sweep during its head start.
 //  2. The targets that the verdict needs, in a fixed order.
 //  3. The silent faults with the priority profiling.
 //  4. The other first tries, by priority. With a price, they form one group.
 //  5. All targets that may be tried in depth.
 func (tb *table) next(accepts func(*target) bool) *target {
-	for _, p := range []priority{lengthy, swept} {
+	for _, p := range []priority{lengthy, paired, swept} {
 		if t := tb.root.choose(func(t *target) bool { return t.urgency() == p && accepts(t) }); t != nil {
 			return t
 		}

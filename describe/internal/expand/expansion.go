@@ -23,7 +23,8 @@ type expansion struct {
 	steps int
 	built int // bytes that functions have returned
 
-	random *rand.Rand // nil outside the operations of an application
+	random  *rand.Rand // nil outside the operations of an application
+	choices *rand.Rand // of Variables.Choices; may be nil
 
 	structures map[string][]byte // see Variables
 	quotes     jsonQuotes

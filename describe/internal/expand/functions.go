@@ -59,6 +59,9 @@ func (e *expansion) functions(v Variables) template.FuncMap {
 	}
 }
 
+// mostChoices tells a choice, as of an account or a seat, from a number that is meant to be unique.
+const mostChoices = 1_000_000
+
 // draw returns a whole number between two, or one of them.
 func (e *expansion) draw(least, most any) (int64, error) {
 	low, lowErr := strconv.ParseInt(fmt.Sprint(least), 10, 53)
@@ -69,7 +72,15 @@ func (e *expansion) draw(least, most any) (int64, error) {
 	case lowErr != nil || highErr != nil || low > high:
 		return 0, errors.New("give the least and the greatest whole number, as in {{random 1 9}}")
 	}
-	return low + e.random.Int64N(high-low+1), nil
+	own := low + e.random.Int64N(high-low+1)
+	if e.choices == nil {
+		return own, nil
+	}
+	shared := low + e.choices.Int64N(high-low+1) // each draw takes one, as it did in the first operation
+	if high-low < mostChoices {
+		return shared, nil
+	}
+	return own, nil
 }
 
 // encodeBase64 joins texts and encodes them. It undoes the escaping of variables, which is meant for the result.

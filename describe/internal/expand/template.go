@@ -59,6 +59,9 @@ func execute(own *template.Template, v Variables) (string, error) {
 	if v.Seed != 0 { // the same template draws the same numbers in a retry
 		out.random = rand.New(rand.NewPCG(v.Seed, uint64(crc32.ChecksumIEEE([]byte(own.Root.String())))))
 	}
+	if v.Choices != 0 {
+		out.choices = rand.New(rand.NewPCG(v.Choices, uint64(crc32.ChecksumIEEE([]byte(own.Root.String())))))
+	}
 	return out.run(own.Funcs(out.functions(v)).Option(rejectMissingKeys), v)
 }
 

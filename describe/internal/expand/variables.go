@@ -21,6 +21,10 @@ type Variables struct {
 	Seed  uint64                     // of random; 0 outside the operations of an application
 	Disk  string                     // the folder of the node; with an image, Dir lies in it
 
+	// For the second operation of a race:
+	Choices uint64 // replaces Seed in a draw from few numbers; may be 0
+	PathKey string // replaces Key in the path of a request; may be empty
+
 	unescaped  map[string]string // by the escaped texts; see encodeBase64
 	escape     func(string) string
 	structures map[string][]byte // in JSON: saved objects and arrays, by their escaped texts

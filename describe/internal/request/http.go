@@ -99,6 +99,7 @@ func (h httpTemplate) build(c Call, link string) (built httpclient.Request, _ er
 
 // expandLine returns the method and the path. A saved value may span several segments of the path, but cannot leave its place.
 func (h httpTemplate) expandLine(v expand.Variables) (string, error) {
+	v.Key = cmp.Or(v.PathKey, v.Key)
 	escaped := v.InURL()
 	for name := range v.Saved {
 		if strings.Contains("/"+v.Values[name]+"/", "/../") {

@@ -324,7 +324,9 @@ func (r *Request) inspect(ctx context.Context, got Response, c Call) (map[string
 
 // Preview returns the request for a history, without the escapes of URLs. It ignores mistakes in templates, which Do reports.
 func (r *Request) Preview(v expand.Variables) (line, body string, args []string) {
-	line, _ = r.http.line.Expand(v)
+	inPath := v
+	inPath.Key = cmp.Or(v.PathKey, v.Key)
+	line, _ = r.http.line.Expand(inPath)
 	if r.spec.form() == commandForm {
 		args, _ = expand.Words(r.spec.Command, v)
 	} else {

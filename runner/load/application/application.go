@@ -18,6 +18,7 @@ type Operation struct {
 	Weight  int
 	Retries int  // after an unknown outcome
 	IsRead  bool // it changes nothing
+	Steps   int
 }
 
 // Call is one operation. Its attempts send the same requests.
@@ -26,6 +27,10 @@ type Call struct {
 	Seed      uint64 // of its random values; not 0
 	// HasNewSession makes the user log in again for this operation alone, if the service has logins.
 	HasNewSession bool
+
+	Cue *load.Cue // nil outside of a race
+	// Choices is the Seed of the first operation of a race, so that the second one picks the same of a few things, such as products.
+	Choices uint64
 }
 
 // Server is an adapter with operations.
@@ -33,6 +38,12 @@ type Server interface {
 	Operations() []Operation
 	// Perform makes one attempt. The Data of the result has the requests and the responses.
 	Perform(ctx context.Context, n cluster.NodeConfig, c Call, sent func()) load.Result
+}
+
+// Pairer is a Server whose operations follow a load.Cue.
+type Pairer interface {
+	// Pairs returns the steps that may race, the most promising ones first.
+	Pairs() []history.Pair
 }
 
 // DriverRunner is an adapter with drivers: commands that test the service with requests of their own.

@@ -35,7 +35,8 @@ type workload struct {
 	// A retry waits until the service has acknowledged a later request. In an outage, all would be used up at once.
 	waiting, due []attempt
 
-	begun map[string]attempt // the last attempt with each key
+	begun   map[string]attempt // the last attempt with each key
+	leading application.Call   // the first operation of the last race
 }
 
 type attempt struct {
@@ -66,6 +67,9 @@ func start(env load.Env) (load.Workload, error) {
 	}
 	all.BeginOperation = w.beginOperation
 	all.BeginAgain = w.beginAgain
+	if _, followsCues := app.(application.Pairer); followsCues {
+		all.BeginCued = w.beginCued
+	}
 	for _, o := range w.all {
 		if o.Weight > 0 {
 			all.Operations = append(all.Operations, o.Name)
@@ -120,6 +124,23 @@ func (w *workload) beginAgain(earlier history.Operation, c load.Call, isRetry bo
 	hasKey := func(other attempt) bool { return other.Key == a.Key }
 	w.waiting = slices.DeleteFunc(w.waiting, hasKey)
 	w.due = slices.DeleteFunc(w.due, hasKey)
+	return w.request(a)
+}
+
+// beginCued is Workload.BeginCued.
+func (w *workload) beginCued(name string, c load.Call, cue *load.Cue) load.Request {
+	a := w.draw(w.named(name), w.namespace, c.Index)
+	a.Cue = cue
+	switch {
+	case cue == nil:
+	case cue.First == nil:
+		w.leading = a.Call
+	case cue.IsOtherClient:
+		a.Choices = w.leading.Seed
+	default:
+		a.Key = w.leading.Key
+		a.Seed = w.leading.Seed
+	}
 	return w.request(a)
 }
 

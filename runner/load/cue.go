@@ -1,0 +1,21 @@
+package load
+
+import "chaosctl/cluster"
+
+// Cue lets the harness choose the moment of one step of an operation, so that it meets a step of another operation.
+type Cue struct {
+	Step int // from 0
+	// Before runs before that step, and reports whether to send it. If not, the operation ends there.
+	Before func() bool
+	// After gets the result and the text of the request. The later steps follow when it returns.
+	After func(result cluster.WriteResult, request string)
+
+	// Shared is the number of steps after which the first operation leaves its state for the second, which begins there.
+	Shared int
+	// First is nil in the first operation. The second one begins once the first has called Before.
+	First *Cue
+	// IsOtherClient is as in history.Pair.
+	IsOtherClient bool
+	// State belongs to the adapter.
+	State any
+}
