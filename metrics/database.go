@@ -44,6 +44,8 @@ type DatabaseDifference struct {
 	Retry   string          `json:"retry,omitempty"`   // as in history.Effect
 	Surplus []history.Place `json:"surplus,omitempty"` // likewise
 	Damage  []history.Place `json:"damage,omitempty"`  // likewise
+	// Lacking has the places with too little after a race, if Tables has others.
+	Lacking []history.Place `json:"lacking,omitempty"`
 	// Hits has one fault for each request that has caused it.
 	Hits  []Interruption `json:"hits"`
 	Times int            `json:"times"`
@@ -61,13 +63,15 @@ func NewDatabaseDifference(h *history.History, e history.Effect) DatabaseDiffere
 		d.Surplus = e.Surplus
 		if e.Race != nil {
 			d.Tables = e.Places(history.PartTwice)
-			d.Written = d.Tables
 		}
 	case history.Duplicated:
 		d.Tables = e.Places(history.PartRepeated)
 	case history.Contested:
 		d.Tables = e.Places(history.PartContested)
 	case history.Incomplete:
+	}
+	if e.Race != nil && d.Kind != history.Incomplete {
+		d.Lacking = e.Lacking()
 	}
 	d.Hits = []Interruption{}
 	for _, w := range h.FaultWindows {
@@ -91,15 +95,19 @@ func (d DatabaseDifference) String() string {
 	if more := len(d.Hits) - 1; more > 0 {
 		text += fmt.Sprintf(" (and at %d more)", more)
 	}
+	tables := listPlaces(d.Tables)
+	if len(d.Lacking) > 0 {
+		tables += "; too little in " + listPlaces(d.Lacking)
+	}
 	switch {
 	case d.Kind == history.DoneTwice:
-		return text + ": too much in " + listPlaces(d.Tables)
+		return text + ": too much in " + tables
 	case d.Kind == history.Duplicated:
-		return text + ": the same value twice in " + listPlaces(d.Tables)
+		return text + ": the same value twice in " + tables
 	case d.Kind == history.Contested:
-		return text + ": one after the other, one of them is refused, and there is the work of only one in " + listPlaces(d.Tables)
+		return text + ": one after the other, one of them is refused, and there is the work of only one in " + tables
 	case d.Kind == history.HalfDone && d.isOfRace():
-		return text + ": the one that fails leaves too much in " + listPlaces(d.Tables)
+		return text + ": the one that fails leaves too much in " + tables
 	case len(d.Surplus) > 0:
 		return text + ": a retry completes it, but the first attempt leaves too much in " + listPlaces(d.Surplus)
 	}
@@ -217,7 +225,7 @@ func (c *databaseCounter) summarize(s *Summary) {
 		d.Written = slices.DeleteFunc(slices.Clone(d.Written), varies)
 		hadSurplus := len(d.Surplus) > 0
 		d.Surplus = slices.DeleteFunc(slices.Clone(d.Surplus), varies)
-		hasWrittenNothing := d.Kind == history.HalfDone && len(d.Written) == 0
+		hasWrittenNothing := d.Kind == history.HalfDone && len(d.Written) == 0 && !d.isOfRace()
 		isMended := hadSurplus && len(d.Surplus) == 0
 		if len(d.Tables) > 0 && !hasWrittenNothing && !isMended {
 			sum.add(d)

@@ -14,6 +14,7 @@ import (
 	"chaosctl/runner/clients"
 	"chaosctl/runner/effects"
 	"chaosctl/runner/load/application"
+	"chaosctl/runner/race"
 	"chaosctl/runner/schedule"
 )
 
@@ -152,11 +153,13 @@ func (d *databaseObserver) awaitWork(ctx context.Context, operation string) {
 }
 
 // comparePair returns nil if the cycle compares nothing. Call it while no other operation runs.
-func (d *databaseObserver) comparePair(ctx context.Context, pair history.Pair, window string) *effects.PairComparison {
+func (d *databaseObserver) comparePair(ctx context.Context, plan race.Plan, window string) *effects.PairComparison {
 	if d.observer != nil {
 		d.learn(ctx)
 	}
-	return d.observer.ComparePair(ctx, pair, window, func() func() { return d.stall.begin("") })
+	return d.observer.ComparePair(ctx, effects.PairOptions{
+		Pair: plan.Pair, Window: window, IsHurried: plan.Holds == race.FirstHolds, BeginProof: func() func() { return d.stall.begin("") },
+	})
 }
 
 func (d *databaseObserver) record() {

@@ -43,7 +43,7 @@ func (c *chain) runRace(ctx context.Context, bursts *clients.Bursts, index int, 
 	ctx, resume := c.database.suspendChecks(ctx)
 	defer resume()
 	id := c.plan.windowID(f)
-	compared := c.database.comparePair(ctx, plan.Pair, id)
+	compared := c.database.comparePair(ctx, plan, id)
 	defer c.database.record()
 	r.window = history.FaultWindow{
 		ID: id, Fault: f.String(), Alone: true, Effective: true, Settlings: c.plan.settlingsBefore(f),

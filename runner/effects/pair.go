@@ -21,19 +21,28 @@ type PairRun struct {
 	Before, After *sqlstate.Sample
 }
 
+// PairOptions describe the round of a pair.
+type PairOptions struct {
+	history.Pair
+
+	Window string // the ID of its fault
+	// IsHurried leaves out the tables that change after a response, and so needs no wait for the workers.
+	IsHurried bool
+	// BeginProof is called before a wait for damage.
+	BeginProof func() (end func())
+}
+
 // PairComparison compares the races of a pair with its serial orders. All its methods accept nil, which compares nothing.
 type PairComparison struct {
-	observer   *Observer
-	pair       history.Pair
-	window     string
-	beginProof func() (end func())
+	observer *Observer
+	options  PairOptions
 
 	serial   []*reference
 	recorded []string // as describe names them
 }
 
-// ComparePair begins the comparison for the fault of a window. It calls beginProof before a wait for damage. The receiver may be nil.
-func (o *Observer) ComparePair(ctx context.Context, pair history.Pair, window string, beginProof func() (end func())) *PairComparison {
+// ComparePair begins a comparison. The receiver may be nil.
+func (o *Observer) ComparePair(ctx context.Context, options PairOptions) *PairComparison {
 	if o == nil || o.Problem != "" || !o.IsLearned {
 		return nil
 	}
@@ -41,17 +50,21 @@ func (o *Observer) ComparePair(ctx context.Context, pair history.Pair, window st
 		o.sendAll(ctx)
 	}
 	o.Pause()
-	return &PairComparison{observer: o, pair: pair, window: window, beginProof: beginProof}
+	return &PairComparison{observer: o, options: options}
 }
 
-// Settle returns a sample once the workers are done, or nil.
+func (c *PairComparison) operations() []string {
+	return []string{c.options.First.Operation, c.options.Second.Operation}
+}
+
+// Settle returns a sample once the compared tables have their changes, or nil.
 func (c *PairComparison) Settle(ctx context.Context) *sqlstate.Sample {
 	if c == nil {
 		return nil
 	}
 	var quiet time.Duration
-	for _, step := range []history.OperationStep{c.pair.First, c.pair.Second} {
-		if c.observer.mayWorkLater(attempt{Operation: history.Operation{ID: step.Operation}}) {
+	for _, name := range c.operations() {
+		if !c.options.IsHurried && c.observer.mayWorkLater(attempt{Operation: history.Operation{ID: name}}) {
 			quiet = c.observer.Quiet
 		}
 	}
@@ -68,7 +81,7 @@ func (c *PairComparison) AddSerial(r PairRun) {
 		return
 	}
 	c.addReference(r)
-	if c.pair.IsTwice() && r.Racers[0].Began > 0 && r.Racers[1].Began > 0 { // the other order would only swap the responses
+	if c.options.IsTwice() && r.Racers[0].Began > 0 && r.Racers[1].Began > 0 { // the other order would only swap the responses
 		r.Order += " swapped"
 		r.Racers[0], r.Racers[1] = r.Racers[1], r.Racers[0]
 		c.addReference(r)
@@ -136,7 +149,7 @@ func (c *PairComparison) Judge(ctx context.Context, races ...PairRun) (hasFailed
 
 // awaitRepair takes any change at a place that differs for a repair.
 func (c *PairComparison) awaitRepair(ctx context.Context, e history.Effect) (isRepaired bool, _ error) {
-	defer c.beginProof()()
+	defer c.options.BeginProof()()
 	before := c.Settle(ctx) // with the work of the later steps
 	if before == nil {
 		return false, errUndecided
@@ -160,7 +173,7 @@ func (c *PairComparison) effectOf(races []PairRun) history.Effect {
 		common = each.Filter(common, func(p weighedPart) bool { return slices.Contains(other, p) })
 	}
 	e := history.Effect{
-		Window: c.window, Operation: c.pair.First.Operation, Index: last.Racers[0].Index, Race: &last.Race,
+		Window: c.options.Window, Operation: c.options.First.Operation, Index: last.Racers[0].Index, Race: &last.Race,
 		IsAcknowledged: last.Racers[0].IsAcknowledged && last.Racers[1].IsAcknowledged,
 	}
 	hasDamage := countDamage(common) > 0

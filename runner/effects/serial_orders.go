@@ -148,7 +148,11 @@ func stateInRace(q quantity, found, usual float64) history.PartState {
 }
 
 func (c *PairComparison) isCompared(q quantity) bool {
-	return !c.observer.isLeftOut(c.pair.First.Operation, q.place()) && !c.observer.isLeftOut(c.pair.Second.Operation, q.place())
+	return !slices.ContainsFunc(c.operations(), func(name string) bool {
+		b := c.observer.Baselines[name]
+		mayBeLate := b == nil && c.observer.Quiet > 0 || b != nil && b.isLate(q)
+		return c.observer.isLeftOut(name, q.place()) || c.options.IsHurried && mayBeLate
+	})
 }
 
 func (c *PairComparison) weigh(q quantity) weight {
@@ -160,8 +164,8 @@ func (c *PairComparison) weigh(q quantity) weight {
 
 // baselineFor returns that of an operation of the pair which changes the table of a quantity, or else an empty one.
 func (c *PairComparison) baselineFor(q quantity) *baseline {
-	for _, step := range []history.OperationStep{c.pair.First, c.pair.Second} {
-		b := c.observer.Baselines[step.Operation]
+	for _, name := range c.operations() {
+		b := c.observer.Baselines[name]
 		if b != nil && b.has(func(other quantity, _ term) bool { return other.Table == q.Table }) {
 			return b
 		}

@@ -68,13 +68,8 @@ func choose(selected Holds, first, second []Request) []Request {
 		hasCheck = r.IsRead && (hasCheck || followsConflict)
 	}
 	all := slices.Concat(likely, writes, reads)
-	split := min(firstHolds, len(likely)+len(writes))
-	switch selected {
-	case FirstHolds:
-		return all[:split]
-	case OtherHolds:
-		return all[split:]
-	default:
-		return all
+	if selected == FirstHolds {
+		return all[:min(firstHolds, len(all))]
 	}
+	return all
 }

@@ -21,11 +21,10 @@ const Name = "race"
 // Holds selects the requests at which a fault holds the first step.
 type Holds string
 
-// The selections. The first few holds find most races.
+// The selections. The first few holds find most races, so they also save the waits for the workers.
 const (
 	AllHolds   Holds = "all"
 	FirstHolds Holds = "first"
-	OtherHolds Holds = "rest"
 )
 
 const (
@@ -46,7 +45,7 @@ func Kind() fault.Kind {
 				{Name: "second_step", Default: sameOperation, Range: "same, or " + stepRange, Help: "its step"},
 				{Name: "client", Default: "same", Range: "same or other", Help: "other gives the second operation its own user and key"},
 				{Name: "shared", Default: earlierSteps, Range: "earlier, or a number of steps", Help: "the first steps, which only the first operation sends"},
-				{Name: "holds", Default: string(AllHolds), Range: "all, first or rest", Help: "first takes the four most likely requests, and rest the others"},
+				{Name: "holds", Default: string(AllHolds), Range: "all or first", Help: "first takes the four most likely ones, and ignores the tables of workers"},
 			},
 			Needs: fault.Needs{Lab: []lab.Capability{lab.Connections}, Programs: []string{"iptables"}},
 		},
@@ -66,7 +65,7 @@ func readPlan(p *fault.Params) fault.Injector {
 	for _, name := range []string{"step", "second", "second_step", "client", "shared", "holds"} {
 		p.OmitDefault(name)
 	}
-	plan := Plan{Holds: Holds(p.Choice("holds", string(AllHolds), string(FirstHolds), string(OtherHolds)))}
+	plan := Plan{Holds: Holds(p.Choice("holds", string(AllHolds), string(FirstHolds)))}
 	plan.First.Number = p.Number("step", 1, maxSteps)
 	plan.Second.Number = plan.First.Number
 	if p.Text("second_step") != sameOperation {

@@ -19,11 +19,11 @@ const (
 	runsOfPair = 7
 )
 
-// races adds the pairs of an application to the sweep. Each pair gets a round for its first holds, and later one for the rest.
+// races adds the pairs of an application to the sweep. Each pair gets a round for its first holds, and later one for all.
 type races struct {
 	*service
-	first, rest []*target // by pair
-	cycles      int       // that they have begun
+	first, whole []*target // by pair
+	cycles       int       // that they have begun
 }
 
 func (all *races) add(survey *profile.Survey) {
@@ -41,7 +41,7 @@ func (all *races) add(survey *profile.Survey) {
 	slices.SortStableFunc(pairs, func(a, b history.Pair) int { return isLead(b) - isLead(a) })
 	for rank, pair := range pairs {
 		all.first = append(all.first, all.addTarget(tactics[0], survey, race.Plan{Pair: pair, Holds: race.FirstHolds}, rank))
-		all.rest = append(all.rest, all.addTarget(tactics[0], survey, race.Plan{Pair: pair, Holds: race.OtherHolds}, len(pairs)+rank))
+		all.whole = append(all.whole, all.addTarget(tactics[0], survey, race.Plan{Pair: pair, Holds: race.AllHolds}, len(pairs)+rank))
 	}
 }
 
@@ -50,7 +50,7 @@ func (all *races) addTarget(with *tactic, survey *profile.Survey, plan race.Plan
 	for _, o := range survey.Operations {
 		for _, step := range []history.OperationStep{plan.First, plan.Second} {
 			if o.Name == step.Operation {
-				expected += runsOfPair * time.Duration(o.LatencyMS+o.WorkMS) * time.Millisecond
+				expected += runsOfPair * time.Duration(o.LatencyMS+o.WorkMS/2) * time.Millisecond // both wait for the workers together
 			}
 		}
 	}
@@ -77,14 +77,14 @@ func (all *races) spent() time.Duration {
 }
 
 // prioritize runs one chain of races at a time, beside the sweep if another cluster can run. A pair whose first holds have failed or have
-// all missed gets no others.
+// all missed gets no second round.
 func (all *races) prioritize(hasSweepBegun bool) {
-	isRunning := slices.ContainsFunc(slices.Concat(all.first, all.rest), func(t *target) bool { return t.pending > 0 && !t.isStalled })
+	isRunning := slices.ContainsFunc(slices.Concat(all.first, all.whole), func(t *target) bool { return t.pending > 0 && !t.isStalled })
 	hasCycles := all.Cycles == 0 || all.cycles < all.Cycles/(2*raceShare)
 	hasTime := all.spent() < all.For/raceShare
 	for i, t := range all.first {
-		rest := all.rest[i]
-		rest.priority = inDepth
+		whole := all.whole[i]
+		whole.priority = inDepth
 		switch {
 		case isRunning || t.hasOnlyMissed():
 			t.priority = inDepth
@@ -93,8 +93,8 @@ func (all *races) prioritize(hasSweepBegun bool) {
 		default:
 			t.priority = everyday
 		}
-		if !isRunning && t.hits > 0 && !t.hasFailed && !rest.hasOnlyMissed() {
-			rest.priority = early
+		if !isRunning && t.hits > 0 && !t.hasFailed && !whole.hasOnlyMissed() {
+			whole.priority = early
 		}
 	}
 }
