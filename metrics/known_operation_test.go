@@ -214,3 +214,20 @@ func TestUntracedFailureJoinsTheOperationOfItsCandidates(t *testing.T) {
 		}
 	}
 }
+
+func TestRaceAndFaultHaveEntriesOfTheirOwn(t *testing.T) {
+	t.Parallel()
+	racingAt := func(table string) *bank {
+		b := failingAt("order", table)
+		order := history.OperationStep{Operation: "order", Number: 1}
+		last := history.Race{Pair: history.Pair{First: order, Second: order}, Request: "api → db: INSERT INTO " + table}
+		b.FaultWindows[0].Races = &history.Races{Last: last}
+		return b
+	}
+	ofRace := onlyProblem(t, racingAt("carts").record(), racingAt("items").record()).Entries
+	ofFaults := onlyProblem(t, failingAt("order", "carts").record(), failingAt("order", "items").record()).Entries
+	diff(t, failure.RaceWith("order"), ofRace[0].Request)
+	diff(t, true, metrics.HasOnlyKnownFailures(racingAt("stock").record(ofRace...)))
+	diff(t, false, metrics.HasOnlyKnownFailures(racingAt("carts").record(ofFaults...)))
+	diff(t, false, metrics.HasOnlyKnownFailures(failingAt("order", "carts").record(ofRace...)))
+}

@@ -14,6 +14,7 @@ import (
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/runner"
+	"chaosctl/runner/race"
 	"chaosctl/runner/repeat"
 	"chaosctl/runner/reproducer"
 	"chaosctl/runner/schedule"
@@ -107,7 +108,7 @@ func regressionTask(ctx context.Context, file reproducer.File, p *Plan) (repeat.
 // That includes the cycles before it, apart from those without a fault, such as the survey.
 func isAtRequest(c reproducer.Case, p *runner.Plan) bool {
 	hasLoad := func(r schedule.Round) bool { return r.Operation() == "" }
-	lacksAim := func(f fault.Fault) bool { return f.Param("request") == "" }
+	lacksAim := func(f fault.Fault) bool { return f.Param("request") == "" && f.Spec.Name != race.Name }
 	hasOtherFault := func(one reproducer.Case) bool {
 		hasFaults := len(one.Faults()) > 0
 		return hasFaults && (one.Burst == 0 || slices.ContainsFunc(one.Rounds, hasLoad) || slices.ContainsFunc(one.Faults(), lacksAim))

@@ -125,14 +125,21 @@ func (f *Failure) Replay(user Request) (*Plan, error) {
 
 // repeatIn makes a plan look for the failure.
 func (f *Failure) repeatIn(p *Plan, user Request) error {
-	task, err := taskOf(f.File, f.Best.Case, p.Plan)
+	c := f.Best.Case
+	isForced := f.File.Request.IsRace() && isAtRequest(c, p.Plan) && !p.OnlyRegressions // a hold leaves the order of a race no chance
+	if isForced {
+		c = c.WithHits(f.File.Rate().Hits())
+	}
+	task, err := taskOf(f.File, c, p.Plan)
 	if err != nil {
 		return err
 	}
+	task.IsAtRequest = isForced
 	// A regression test lacks these, because a project may later drop an operation or allow more time.
 	task.Claim = f.File.Promised
 	task.Weakening = task.Claim.Weakening(f.Best.Quorum, p.MaxRecovery)
 	task.MinPasses = repeat.MinReplayPasses
+	task.MinPasses = min(task.MinPasses, task.Needed())
 	task.MaxTries = user.Cycles
 	if p.Place.IsDisposable() {
 		task.Variations = variationsOf(f.File, f.Best.Variations(p.Registry.Faults, string(f.File.Request)), task, p.Plan)

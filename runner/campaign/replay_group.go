@@ -74,6 +74,7 @@ func (g *ReplayGroup) Plan(user Request) (*Plan, error) {
 	}
 	p.Regressions = make([]repeat.Task, len(g.failures))
 	p.replayed.failed = map[*repeat.Task]reproducer.System{}
+	p.OnlyRegressions = true
 	controlsLoss := false
 	for i, failure := range g.failures {
 		f := *failure
@@ -93,7 +94,6 @@ func (g *ReplayGroup) Plan(user Request) (*Plan, error) {
 	}
 	p.ControlsLoss = controlsLoss
 	p.Repeat = nil
-	p.OnlyRegressions = true
 	p.replayed.file = ""
 	p.replayed.folder = g.folder
 	return p, nil
