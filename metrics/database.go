@@ -56,7 +56,7 @@ type DatabaseDifference struct {
 func NewDatabaseDifference(h *history.History, e history.Effect) DatabaseDifference {
 	d := DatabaseDifference{Kind: e.Kind(), Operation: e.Operation, Tables: e.Lacking(), Retry: e.Retry, Damage: e.Damage, Times: 1}
 	switch d.Kind {
-	case history.DoneTwice:
+	case history.DoneTwice, history.Excessive:
 		d.Tables = e.Places(history.PartTwice)
 	case history.HalfDone:
 		d.Written = e.Places(history.PartDone, history.PartBegun)
@@ -70,7 +70,7 @@ func NewDatabaseDifference(h *history.History, e history.Effect) DatabaseDiffere
 		d.Tables = e.Places(history.PartContested)
 	case history.Incomplete:
 	}
-	if e.Race != nil && d.Kind != history.Incomplete {
+	if e.Race != nil && d.Kind != history.Incomplete && d.Kind != history.Contested {
 		d.Lacking = e.Lacking()
 	}
 	d.Hits = []Interruption{}
@@ -100,12 +100,12 @@ func (d DatabaseDifference) String() string {
 		tables += "; too little in " + listPlaces(d.Lacking)
 	}
 	switch {
-	case d.Kind == history.DoneTwice:
+	case d.Kind == history.DoneTwice, d.Kind == history.Excessive:
 		return text + ": too much in " + tables
 	case d.Kind == history.Duplicated:
 		return text + ": the same value twice in " + tables
 	case d.Kind == history.Contested:
-		return text + ": one after the other, one of them is refused, and there is the work of only one in " + tables
+		return text + ": one of them is refused if they run one after the other; they have changed " + tables
 	case d.Kind == history.HalfDone && d.isOfRace():
 		return text + ": the one that fails leaves too much in " + tables
 	case len(d.Surplus) > 0:

@@ -20,7 +20,7 @@ func DescribeEffect(w history.FaultWindow, roles history.Roles) string {
 		return hinderedCalls(w)
 	}
 	if w.Races != nil {
-		return fmt.Sprintf("%s meets %s at %d held requests", w.Races.Last.First.Operation, w.Races.Last.DescribeSecond(), w.Facts[history.RequestsHit])
+		return w.Races.Last.First.Operation + " meets " + w.Races.Last.DescribeSecond()
 	}
 	if len(w.Requests) > 0 {
 		return describeRequest(w, roles)

@@ -99,7 +99,7 @@ func (s Symptom) interruptedBy(i Interruption) Symptom {
 	s.Title += " " + i.String()
 	s.Request = failure.Request(i.Request)
 	if i.Race != nil { // one race shows at several holds, and is another bug than a fault at any of them
-		s.Request = failure.RaceWith(i.Race.Second.Operation)
+		s.Request = failure.RaceWith(i.Race.First.Number, i.Race.Second.Operation, i.Race.Second.Number)
 	}
 	return s.withoutAge()
 }

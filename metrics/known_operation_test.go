@@ -226,7 +226,7 @@ func TestRaceAndFaultHaveEntriesOfTheirOwn(t *testing.T) {
 	}
 	ofRace := onlyProblem(t, racingAt("carts").record(), racingAt("items").record()).Entries
 	ofFaults := onlyProblem(t, failingAt("order", "carts").record(), failingAt("order", "items").record()).Entries
-	diff(t, failure.RaceWith("order"), ofRace[0].Request)
+	diff(t, failure.RaceWith(1, "order", 1), ofRace[0].Request)
 	diff(t, true, metrics.HasOnlyKnownFailures(racingAt("stock").record(ofRace...)))
 	diff(t, false, metrics.HasOnlyKnownFailures(racingAt("carts").record(ofFaults...)))
 	diff(t, false, metrics.HasOnlyKnownFailures(failingAt("order", "carts").record(ofRace...)))

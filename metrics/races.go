@@ -38,7 +38,8 @@ func racesOf(h *history.History) *RaceSummary {
 	}
 	for _, v := range h.Invariants {
 		if p := v.WaivedFor; p != nil {
-			s.Waived = append(s.Waived, fmt.Sprintf("%s in the race of %s with %s, which breaks it even afterwards", v.Name, p.First.Operation, p.DescribeSecond()))
+			const text = "the invariant %s while %s meets %s: it also breaks if they run one after the other"
+			s.Waived = append(s.Waived, fmt.Sprintf(text, v.Name, p.First.Operation, p.DescribeSecond()))
 		}
 	}
 	if len(s.Errors)+len(s.Waived) == 0 {

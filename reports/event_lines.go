@@ -14,7 +14,7 @@ type EventLine struct {
 	Note     string // why the event matters
 	Decisive bool
 	IsSecond bool // as in timeline.Event
-	Skipped  int // events before this one that were left out
+	Skipped  int  // events before this one that were left out
 
 	Statement string // of SQL
 	Origin    string // in the user's code and traces

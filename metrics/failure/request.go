@@ -1,6 +1,7 @@
 package failure
 
 import (
+	"fmt"
 	"regexp"
 	"strings"
 )
@@ -13,8 +14,10 @@ const AnyRequest Request = "*"
 
 const racePrefix = "race: "
 
-// RaceWith stands for all requests at which an operation can be held while another one runs.
-func RaceWith(operation string) Request { return Request(racePrefix + operation) }
+// RaceWith stands for all requests at which a step can be held while a step of some operation runs. Steps count from 1.
+func RaceWith(step int, operation string, itsStep int) Request {
+	return Request(fmt.Sprintf("%sstep %d with step %d of %s", racePrefix, step, itsStep, operation))
+}
 
 // IsRace reports whether it is a result of RaceWith.
 func (r Request) IsRace() bool { return strings.HasPrefix(string(r), racePrefix) }

@@ -92,7 +92,7 @@ const (
 	PartTwice   PartState = "twice"
 
 	PartRepeated  PartState = "repeated"  // a race has stored a value twice where a serial order stores different ones
-	PartContested PartState = "contested" // it has the work of one step, although both were acknowledged
+	PartContested PartState = "contested" // it was changed by two steps that were both acknowledged, although each serial order refuses one
 )
 
 // LeftOut is a place that is not compared.
@@ -117,6 +117,7 @@ const (
 	Incomplete EffectKind = "acknowledged, but incomplete"
 	DoneTwice  EffectKind = "done twice"
 	HalfDone   EffectKind = "half done"
+	Excessive  EffectKind = "stored with a surplus"
 	Duplicated EffectKind = "stored with a duplicate value"
 	Contested  EffectKind = "acknowledged despite a conflict"
 )
@@ -125,16 +126,18 @@ const (
 func (e Effect) Kind() EffectKind {
 	isShort := len(e.Lacking()) > 0
 	switch {
+	case len(e.Places(PartContested)) > 0:
+		return Contested
 	case len(e.Places(PartTwice)) > 0 && e.Race != nil && !e.IsAcknowledged:
 		return HalfDone
+	case len(e.Places(PartTwice)) > 0 && e.Race != nil && !e.Race.IsTwice():
+		return Excessive
 	case len(e.Places(PartTwice)) > 0:
 		return DoneTwice
 	case len(e.Places(PartRepeated)) > 0:
 		return Duplicated
 	case isShort && (e.IsAcknowledged || e.Race != nil):
 		return Incomplete
-	case len(e.Places(PartContested)) > 0:
-		return Contested
 	case isShort && len(e.Places(PartDone, PartBegun)) > 0:
 		return HalfDone
 	}

@@ -32,12 +32,13 @@ type PairOptions struct {
 	BeginProof func() (end func())
 }
 
-// PairComparison compares the races of a pair with its serial orders. All its methods accept nil, which compares nothing.
+// PairComparison compares the races of a pair with its serial orders. Nil compares nothing, and finds no difference.
 type PairComparison struct {
 	observer *Observer
 	options  PairOptions
 
 	serial   []*reference
+	statuses []int    // of their acknowledged steps
 	recorded []string // as describe names them
 }
 
@@ -79,6 +80,11 @@ func (c *PairComparison) Settle(ctx context.Context) *sqlstate.Sample {
 func (c *PairComparison) AddSerial(r PairRun) {
 	if c == nil || r.Before == nil || r.After == nil {
 		return
+	}
+	for _, step := range r.Racers {
+		if step.IsAcknowledged {
+			c.statuses = each.AppendNew(c.statuses, step.Code)
+		}
 	}
 	c.addReference(r)
 	if c.options.IsTwice() && r.Racers[0].Began > 0 && r.Racers[1].Began > 0 { // the other order would only swap the responses

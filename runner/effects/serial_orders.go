@@ -19,6 +19,9 @@ var (
 	clockColumn = anyWord(`at|time|timestamp|date|unix|created|expire`)
 )
 
+// maxSummands bounds the numbers whose sums may explain an amount.
+const maxSummands = 40
+
 // reference has the runs of one serial order that got the same responses.
 type reference struct {
 	order        string
@@ -34,13 +37,26 @@ func (r PairRun) measured() run {
 			both.numbers[strconv.Itoa(i)+path] = number
 		}
 	}
+	paths := slices.Sorted(maps.Keys(both.numbers))
+	paths = paths[:min(len(paths), maxSummands)]
+	for i, one := range paths { // such as the total of a cart that both have filled
+		for _, other := range paths[:i] {
+			both.numbers["sum "+one+" "+other] = both.numbers[one] + both.numbers[other]
+		}
+	}
 	return run{attempt: both, changes: []changes{changesWithRepeats(r.Before, r.After)}}
 }
 
-// explains reports whether the serial order has the responses of a race. After an error, a step may have done nothing or everything.
-func (s *reference) explains(race PairRun) bool {
+// IsUnusual reports whether a step got an error, or a success with a status that no serial order gives, such as 202 for "already
+// running". It may then have done nothing or everything.
+func (c *PairComparison) IsUnusual(step history.Racer) bool {
+	return step.HasError() || step.IsAcknowledged && !slices.Contains(c.statuses, step.Code)
+}
+
+// explains reports whether a serial order has the responses of a race.
+func (c *PairComparison) explains(s *reference, race PairRun) bool {
 	for i, step := range race.Racers {
-		if step.IsAcknowledged != s.acknowledged[i] && !step.HasError() {
+		if step.IsAcknowledged != s.acknowledged[i] && !c.IsUnusual(step) {
 			return false
 		}
 	}
@@ -65,7 +81,7 @@ func (c *PairComparison) differenceOf(race PairRun) []weighedPart {
 	}
 	found := race.measured()
 	nothing := run{changes: []changes{{}}}
-	alike := each.Filter(append(slices.Clip(c.serial), &reference{runs: []run{nothing, nothing}}), func(s *reference) bool { return s.explains(race) })
+	alike := each.Filter(append(slices.Clip(c.serial), &reference{runs: []run{nothing, nothing}}), func(s *reference) bool { return c.explains(s, race) })
 	isContested := len(alike) == 0 && race.Racers[0].IsAcknowledged && race.Racers[1].IsAcknowledged
 	if len(alike) == 0 {
 		alike = c.serial
@@ -81,14 +97,14 @@ func (c *PairComparison) differenceOf(race PairRun) []weighedPart {
 		return nil
 	}
 	nearest := slices.MinFunc(all, func(a, b []weighedPart) int { return cmp.Or(countDamage(a)-countDamage(b), len(a)-len(b)) })
-	if isContested && countDamage(nearest) == 0 {
+	if isContested && (countDamage(nearest) == 0 || !race.IsSameRequest) {
 		return append(nearest, c.contested(race, found.changes[0])...)
 	}
 	return nearest
 }
 
-// contested returns the tables of a race in which both steps were acknowledged, although each serial order refuses one. The database
-// has the work of only one. That has lost the other's, unless both have asked for the same.
+// contested returns the tables of a race in which both steps were acknowledged, although each serial order refuses one. That is
+// harmless if both have asked for the same, and the database has that once.
 func (c *PairComparison) contested(race PairRun, found changes) (parts []weighedPart) {
 	for _, q := range sortedQuantities(found) {
 		if c.isCompared(q) && c.weigh(q) != incidental {
@@ -122,9 +138,21 @@ func (c *PairComparison) compare(race PairRun, found run, s *reference) (parts [
 		}
 		w := c.weigh(q)
 		isLeftover := hasFailedStep && q == rows && surplusRows > 0 && !(w == counting && c.baselineFor(q).Terms[rows] != nil)
-		parts = each.AppendNew(parts, weighedPart{history.Part{Place: q.place(), State: state}, w < unread && !isLeftover})
+		isOfOtherKind := q == rows && surplusRows > 0 && hasOtherKindOfRow(rows, found.changes[0], expected)
+		parts = each.AppendNew(parts, weighedPart{history.Part{Place: q.place(), State: state}, w < unread && !isLeftover && !isOfOtherKind})
 	}
 	return parts
+}
+
+// hasOtherKindOfRow reports whether the surplus rows of a table lack a text that all usual ones have. An attempt with the status "failed"
+// beside the one with "paid" is no second payment.
+func hasOtherKindOfRow(rows quantity, found, expected changes) bool {
+	for q, n := range expected {
+		if q.Table == rows.Table && q.Measure == cellsSet && n > 0 && n == expected[rows] && found[q] == n {
+			return true
+		}
+	}
+	return false
 }
 
 // stateInRace returns "" if a quantity says nothing against a race.

@@ -108,7 +108,7 @@ func (a *app) Send(_ context.Context, _ string, cue *load.Cue) history.Operation
 	time.Sleep(time.Millisecond)
 	if cue.Before() {
 		result := cluster.WriteResult{Outcome: cluster.Refused, Code: a.handle(a, object)}
-		if result.Code == 200 {
+		if result.Code < 300 {
 			result.Outcome = cluster.Acknowledged
 		}
 		cue.After(result, strconv.FormatBool(cue.IsOtherClient))

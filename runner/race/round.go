@@ -159,10 +159,11 @@ func (r *Round) ordersLike(run effects.PairRun) (orders []string) {
 	if !r.IsTwice() { // its two orders are the same
 		orders = append(orders, secondBefore)
 	}
-	if !run.Racers[0].IsAcknowledged {
+	mayBeUndone := func(step history.Racer) bool { return !step.IsAcknowledged || r.Database.IsUnusual(step) }
+	if mayBeUndone(run.Racers[0]) {
 		orders = append(orders, onlySecond)
 	}
-	if !run.Racers[1].IsAcknowledged {
+	if mayBeUndone(run.Racers[1]) {
 		orders = append(orders, onlyFirst)
 	}
 	return orders

@@ -13,7 +13,7 @@ import (
 	"chaosctl/runner/race"
 )
 
-// payChecked checks and then acts. It calls a function between the two.
+// payChecked refuses an invoice that is paid, and otherwise calls a function.
 func payChecked(act func(a *app, invoice int) int) handler {
 	return func(a *app, invoice int) int {
 		if a.get("invoices", invoice) != 0 {
@@ -48,6 +48,16 @@ func locked(h handler) handler {
 		a.lock <- struct{}{}
 		defer func() { <-a.lock }()
 		return h(a, object)
+	}
+}
+
+func skipIfRunning(a *app, object int) int {
+	select {
+	case a.lock <- struct{}{}:
+		defer func() { <-a.lock }()
+		return sell(a, object)
+	default:
+		return 202
 	}
 }
 
@@ -135,6 +145,7 @@ func TestVerdicts(t *testing.T) {
 		"refusal with a row":              {handle: payOrFail(409, "posts"), want: "half done: posts, damage []"},
 		"server error":                    {handle: payOrFail(500, ""), wantError: 500},
 		"clean refusal":                   {handle: payOrFail(409, ""), isOtherClient: true},
+		"already running":                 {handle: skipIfRunning},
 		"lock":                            {handle: locked(payChecked(payBlindly))},
 		"locked update":                   {handle: locked(sell), isOtherClient: true},
 		"repair in time":                  {handle: payChecked(payAndRefund)},

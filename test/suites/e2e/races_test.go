@@ -48,7 +48,7 @@ func TestRaceIsReplayedUntilItIsFixed(t *testing.T) {
 	p := invoicesProject(t)
 	s := p.race(1, "none", []string{"step=2,second=cancel,holds=first"})
 	f := s.Failures[0]
-	if f.Title != "pay is done twice if cancel runs before web → db: INSERT INTO closings" || f.Request != "race: cancel" {
+	if f.Title != "pay is acknowledged despite a conflict if cancel runs before web → db: INSERT INTO closings" || f.Request != "race: step 2 with step 2 of cancel" {
 		t.Fatalf("the failure is %+v", f)
 	}
 	if !slices.ContainsFunc(f.Interruption.Steps, func(s metrics.TraceStep) bool { return s.IsSecond && s.Request == "web → db: UPDATE invoices" }) {
@@ -81,10 +81,10 @@ invariants:
     result: . == 0
 operations:`)
 	s := p.race(1, "none", []string{"step=1", "step=2"})
-	if len(s.Failures) != 1 || s.Failures[0].Signature != "invariant: closed_once" || s.Failures[0].Request != "race: pay" {
+	if len(s.Failures) != 1 || s.Failures[0].Signature != "invariant: closed_once" || s.Failures[0].Request != "race: step 2 with step 2 of pay" {
 		t.Errorf("the failures are %+v", s.Failures)
 	}
-	if waived := s.Races.DescribeWaived(); len(waived) != 1 || !strings.HasPrefix(waived[0], "notes_differ ") {
+	if waived := s.Races.DescribeWaived(); len(waived) != 1 || !strings.HasPrefix(waived[0], "the invariant notes_differ ") {
 		t.Errorf("the waived invariants are %q", waived)
 	}
 }
