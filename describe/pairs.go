@@ -1,6 +1,7 @@
 package describe
 
 import (
+	"cmp"
 	"maps"
 	"reflect"
 	"slices"
@@ -44,7 +45,7 @@ func (a applicationAdapter) Pairs() []history.Pair {
 }
 
 // changingSteps returns each different step that changes something, in the shortest operation that has it. The last steps of the
-// operations come first, because the earlier ones mostly prepare those.
+// operations come first, because the earlier ones mostly prepare those. Among them, those with more preparation do.
 func (r *requests) changingSteps() (all []history.OperationStep) {
 	length := func(name string) int { return len(r.operations[name].steps) }
 	names := slices.Sorted(maps.Keys(r.operations))
@@ -58,7 +59,7 @@ func (r *requests) changingSteps() (all []history.OperationStep) {
 		}
 	}
 	later := func(s history.OperationStep) int { return length(s.Operation) - s.Number }
-	slices.SortStableFunc(all, func(a, b history.OperationStep) int { return later(a) - later(b) })
+	slices.SortStableFunc(all, func(a, b history.OperationStep) int { return cmp.Or(later(a)-later(b), b.Number-a.Number) })
 	return all
 }
 

@@ -30,10 +30,10 @@ func TestPairsOfADescription(t *testing.T) {
 		got = append(got, fmt.Sprintf("%s/%d, %s/%d, shared %d", p.First.Operation, p.First.Number, p.DescribeSecond(), p.Second.Number, p.Shared))
 	}
 	want := []string{
-		"open/1, a second open/1, shared 0", "book/2, a second book/2, shared 1", "cancel/3, a second cancel/3, shared 2",
-		"book/2, cancel/3, shared 1", "cancel/3, book/2, shared 1",
-		"open/1, another client's open/1, shared 0", "book/2, another client's book/2, shared 0", "cancel/3, another client's cancel/3, shared 0",
-		"book/2, another client's book/2, shared 1", "cancel/3, another client's cancel/3, shared 1",
+		"cancel/3, a second cancel/3, shared 2", "book/2, a second book/2, shared 1", "open/1, a second open/1, shared 0",
+		"cancel/3, book/2, shared 1", "book/2, cancel/3, shared 1",
+		"cancel/3, another client's cancel/3, shared 0", "book/2, another client's book/2, shared 0", "open/1, another client's open/1, shared 0",
+		"cancel/3, another client's cancel/3, shared 1", "book/2, another client's book/2, shared 1",
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("the pairs are %q", got)

@@ -44,6 +44,13 @@ func requestEvents(s metrics.Symptom) (events []Event) {
 		distance := positions[step.IsSecond] - hit // the second operation of a race mostly does the same at the same position
 		positions[step.IsSecond]++
 		e.Priority = firstPriority + max(distance, -distance)/2
+		if s.Interruption.Race != nil && !step.IsHit { // the responses of both steps must fit too
+			e.Priority++
+		}
+		isSame := func(other metrics.TraceStep) bool { return !other.IsSecond && other.Statement == step.Statement }
+		if step.IsSecond && slices.ContainsFunc(steps, isSame) {
+			e.Statement = ""
+		}
 		events = append(events, e)
 	}
 	if race := s.Interruption.Race; race != nil {
