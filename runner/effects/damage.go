@@ -53,7 +53,7 @@ func (b *baseline) weigh(q quantity, r readers) weight {
 	hasStock := b.has(func(other quantity, _ term) bool { return other.Table == q.Table && other.Measure == amountLowered })
 	isBookkeeping := bookkeepingTable.MatchString(name) && !hasStock && !b.hasAmount(q.Table, amountRaised)
 	isRead := slices.Contains(r.OfAll, q.Table.SourceName())
-	mayBeLog := !isRead && !q.Table.SuggestsLedger() && b.onlyAppendsTo(q.Table) && b.changesOther(q.Table, func(sqlstate.Object) bool { return true })
+	mayBeLog := b.mayBeLog(q.Table, r)
 	isReadBack := func(other sqlstate.Object) bool {
 		return slices.Contains(r.OfReads, other.SourceName()) && !bookkeepingTable.MatchString(sqlstate.SnakeCase(other.Table))
 	}
@@ -66,6 +66,12 @@ func (b *baseline) weigh(q quantity, r readers) weight {
 		return counting
 	}
 	return 0
+}
+
+// mayBeLog reports whether an operation only appends to a table, beside its other work, and nothing is seen to read that.
+func (b *baseline) mayBeLog(table sqlstate.Object, r readers) bool {
+	isRead := slices.Contains(r.OfAll, table.SourceName())
+	return !isRead && !table.SuggestsLedger() && b.onlyAppendsTo(table) && b.changesOther(table, func(sqlstate.Object) bool { return true })
 }
 
 func (b *baseline) has(matches func(q quantity, last term) bool) bool {

@@ -17,6 +17,8 @@ var (
 	idColumn = regexp.MustCompile(`(^|_)id$`)
 	// clockColumn may have a time as a number, which two steps at once share by chance.
 	clockColumn = anyWord(`at|time|timestamp|date|unix|created|expire`)
+	// graphColumn is the same in two branches of a tree or a history, which may well be allowed.
+	graphColumn = anyWord(`depth|topological|parent|prev(ious)?_\w+_id`)
 )
 
 // maxSummands bounds the numbers whose sums may explain an amount.
@@ -137,11 +139,30 @@ func (c *PairComparison) compare(race PairRun, found run, s *reference) (parts [
 			continue
 		}
 		w := c.weigh(q)
-		isLeftover := hasFailedStep && q == rows && surplusRows > 0 && !(w == counting && c.baselineFor(q).Terms[rows] != nil)
-		isOfOtherKind := q == rows && surplusRows > 0 && hasOtherKindOfRow(rows, found.changes[0], expected)
-		parts = each.AppendNew(parts, weighedPart{history.Part{Place: q.place(), State: state}, w < unread && !isLeftover && !isOfOtherKind})
+		isBranch := state == history.PartRepeated && graphColumn.MatchString(sqlstate.SnakeCase(q.Column))
+		isDamage := w < unread && !isBranch
+		if q == rows && surplusRows > 0 {
+			hasAmount := w == counting && c.baselineFor(q).Terms[rows] != nil
+			isLeftover := hasFailedStep && !hasAmount
+			isDamage = isDamage && !isLeftover && !hasOtherKindOfRow(rows, found.changes[0], expected) && !c.logsMeeting(rows, found)
+		}
+		parts = each.AppendNew(parts, weighedPart{history.Part{Place: q.place(), State: state}, isDamage})
 	}
 	return parts
+}
+
+// logsMeeting reports whether a table that may be a log has more new rows than both operations add alone. The surplus is then no
+// repetition of their work. It records that they have met, as a history with two branches does.
+func (c *PairComparison) logsMeeting(rows quantity, found run) bool {
+	alone := 0.0
+	for _, name := range c.operations() {
+		b := c.observer.Baselines[name]
+		if b == nil || b.Terms[rows] == nil || b.Terms[rows][b.Steps-1].Number != "" || !b.mayBeLog(rows.Table, c.observer.Readers) {
+			return false
+		}
+		alone += b.Terms[rows][b.Steps-1].Factor
+	}
+	return found.changes[0][rows] > alone
 }
 
 // hasOtherKindOfRow reports whether the surplus rows of a table lack a text that all usual ones have. An attempt with the status "failed"
