@@ -32,6 +32,9 @@ func bindingOf(d *Definition, s *service, node int) (system.Binding, error) {
 	if err := b.checkService(); err != nil {
 		return system.Binding{}, d.redact(err)
 	}
+	for _, n := range s.topology.sections { // their ports count like those of the description
+		b.text += "\n" + strings.Join(n.fileEnv, "\n")
+	}
 	return b.of(node)
 }
 
@@ -73,6 +76,9 @@ func (b bindings) checkService() error {
 
 func (b bindings) of(node int) (system.Binding, error) {
 	n, path := b.topology.node(node)
+	if err := checkFileEnvOnHost(n, path); err != nil {
+		return system.Binding{}, err
+	}
 	if n.User != "" && !n.hasSystemUser {
 		if _, ids, err := findUser(n.User); err != nil || int(ids.Uid) != os.Geteuid() {
 			return system.Binding{}, fmt.Errorf("%s.user: the nodes can only run as the user of chaosctl: remove the key, or run chaosctl as %s", path, n.User)

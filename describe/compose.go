@@ -35,12 +35,13 @@ func (c *composeSection) isJob(service string) bool {
 	return slices.Contains(c.Jobs, service) || c.project.IsAwaited(service)
 }
 
-// Inputs are the facts beside its text that a description with a Compose file depends on.
+// Inputs are the facts beside its text that a description depends on.
 type Inputs struct {
 	Set      map[string]string // values of vars, and of the file's variables
 	Services string            // from Definition.Services; the files are then not read
 
 	NeedsNoWorkload bool // the user brings the tests
+	IsStored        bool // the text is that of a campaign, whose env_file may be gone
 }
 
 // loadCompose turns the services into roles. It reports whether that worked, or was not needed.

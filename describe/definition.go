@@ -85,8 +85,9 @@ type Node struct {
 	Command      string            `yaml:"command"`
 	Port         int               `yaml:"port"` // the same on all nodes: each has its own address
 	Env          map[string]string `yaml:"env"`
-	Files        map[string]string `yaml:"files"` // by path in the node's data folder
-	Ready        *Operation        `yaml:"ready"` // succeeds when the node accepts requests; by default, when its port is open
+	EnvFile      nameList          `yaml:"env_file"` // Env wins
+	Files        map[string]string `yaml:"files"`    // by path in the node's data folder
+	Ready        *Operation        `yaml:"ready"`    // succeeds when the node accepts requests; by default, when its port is open
 	ReadyTimeout time.Duration     `yaml:"ready_timeout"`
 	NeedsPeers   bool              `yaml:"needs_peers"`  // a node needs others to become ready, or to answer reads
 	FormCluster  *Operation        `yaml:"form_cluster"` // sent once to node 0 of a new cluster, when all ports are open
@@ -106,6 +107,9 @@ type Node struct {
 	hasNoPort          bool           // port: none
 	container          container.Spec // further settings of the image
 	statesDependencies bool           // depends_on of the description replaces that of the Compose file
+
+	fileEnv    []string // of EnvFile, as NAME=VALUE
+	fileEnvErr error    // why a stored campaign lacks them
 
 	awaitsExposedPort bool // only its image knows its port
 }

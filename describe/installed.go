@@ -237,6 +237,9 @@ func requireServers(d *Definition, k *system.Kind) {
 			missing = errors.Join(missing, fmt.Errorf("roles.%s.system: %w", r.Name, err))
 		}
 	}
+	for _, n := range sectionsOf(d) {
+		missing = errors.Join(missing, n.fileEnvErr)
+	}
 	if missing != nil {
 		k.Preflight = func(context.Context, lab.Host) error { return missing }
 	}

@@ -102,9 +102,11 @@ func (l *launcher) nodeCommand(text string, v expand.Variables) *exec.Cmd {
 	return cmd
 }
 
-// environment returns the variables under env.
+// environment returns the variables of env_file, and then those under env.
 func (l *launcher) environment(v expand.Variables) (env []string, err error) {
 	node, _ := l.topology.node(v.Node)
+	env = slices.Clone(node.fileEnv)
+	err = node.fileEnvErr
 	for name, text := range node.Env {
 		value, expandErr := expand.Text(text, v)
 		env = append(env, name+"="+value)
@@ -153,15 +155,12 @@ func (l *launcher) containerTask(n *Node, v expand.Variables) (container.Task, e
 		return t, fmt.Errorf("the image %q was not fetched: give the file of the description as the system of a campaign", name)
 	}
 	t.User = cmp.Or(n.User, t.User)
-	t.Env = slices.Clone(t.Env)
 	t.Hosts = slices.Clone(t.Hosts)
-	for name, text := range n.Env {
-		value, err := expand.Text(text, v)
-		if err != nil {
-			return t, err
-		}
-		t.Env = append(t.Env, name+"="+value)
+	own, err := l.environment(v)
+	if err != nil {
+		return t, err
 	}
+	t.Env = slices.Concat(t.Env, own)
 	if l.mounted != "" {
 		t.Mounts = append(slices.Clip(t.Mounts), container.Mount{Kind: container.Bind, Source: l.mounted, Target: l.mounted})
 	}

@@ -4,8 +4,10 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 
 	"chaosctl/cluster/system"
+	"chaosctl/internal/input/envfile"
 	"chaosctl/internal/input/secret"
 )
 
@@ -18,7 +20,24 @@ func (c Campaign) Written() secret.Settings {
 	for _, file := range c.FaultFiles {
 		descriptions = append(descriptions, file.Text)
 	}
-	return secret.Settings{Descriptions: descriptions, Compose: c.Compose, Set: c.Set}
+	return secret.Settings{Descriptions: descriptions, Compose: c.Compose, Set: c.Set, FileEnv: c.fileEnv()}
+}
+
+// fileEnv returns the entries of each env_file. Two roles may give one name different values.
+func (c Campaign) fileEnv() (all []string) {
+	for _, path := range envfile.NamedIn(c.Definition, c.Folder) {
+		entries, _ := envfile.Entries([]string{path}) // no node starts without them
+		all = append(all, entries...)
+	}
+	return all
+}
+
+// PublicFileEnv returns the entries of each env_file that hold no credential.
+func (c Campaign) PublicFileEnv() []string {
+	credentials := c.Credentials().Searched
+	return slices.DeleteFunc(c.fileEnv(), func(entry string) bool {
+		return slices.ContainsFunc(credentials, func(value string) bool { return strings.Contains(entry, value) })
+	})
 }
 
 func (c Campaign) withWritten(s secret.Settings) Campaign {
@@ -70,6 +89,15 @@ func (p *Plan) WithoutVarCredentials() (Campaign, secret.Values) {
 // AllSources returns those of the secrets and of the credentials. Their files must not be packed, sent or hashed.
 func (p *Plan) AllSources() secret.Sources {
 	return slices.Concat(p.SecretSources, p.Public().CredentialSources)
+}
+
+// PrivateFiles returns AllSources and each env_file. Those must not be packed or hashed either, but workers need them.
+func (p *Plan) PrivateFiles() secret.Sources {
+	all := p.AllSources()
+	for _, path := range envfile.NamedIn(p.Definition, p.Folder) {
+		all = append(all, secret.Source{File: path})
+	}
+	return all
 }
 
 // SourceOf returns the variable and the file that a value of Set has come from. For one of --set, it has only the name.

@@ -49,6 +49,7 @@ func publicSettings(p *Plan) map[string]string {
 
 // hashWithCode hashes some parts together with the images of a plan, and the code that belongs to a text of its description.
 func hashWithCode(p *Plan, description string, parts []string) string {
+	parts = append(parts, p.PublicFileEnv()...)
 	for _, pin := range p.Images {
 		parts = append(parts, pin.ID.String())
 	}

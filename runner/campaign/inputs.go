@@ -86,7 +86,7 @@ func codeIn(folder string) (paths []string) {
 // existingInputs returns those of inputsOf that may be hashed.
 func existingInputs(p *Plan, definition string) map[string]fs.FileInfo {
 	existing := map[string]fs.FileInfo{}
-	sources := p.AllSources()
+	sources := p.PrivateFiles()
 	for _, path := range inputsOf(p, definition) {
 		info, err := os.Stat(path)
 		if err == nil && info.Mode().IsRegular() && info.Size() <= maxInputBytes && !isSecretFile(sources, path) {

@@ -63,7 +63,8 @@ func withDescribed(r runner.Registry, c runner.Campaign) (runner.Registry, error
 	var d *describe.Definition
 	if c.Definition != "" {
 		var err error
-		if d, err = describe.ParseWith(c.Definition, c.Folder, describe.Inputs{Set: c.Set, Services: c.Compose, NeedsNoWorkload: c.NeedsNoWorkload}); err != nil {
+		in := describe.Inputs{Set: c.Set, Services: c.Compose, NeedsNoWorkload: c.NeedsNoWorkload, IsStored: true}
+		if d, err = describe.ParseWith(c.Definition, c.Folder, in); err != nil {
 			return r, inField("system", err)
 		}
 		if d, err = d.WithImages(c.ImageFolders()).With(c.SetWithSecrets()); err != nil {

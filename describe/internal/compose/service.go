@@ -17,6 +17,7 @@ import (
 
 	"chaosctl/cluster/process/container"
 	"chaosctl/cluster/process/lifecycle"
+	"chaosctl/internal/input/envfile"
 	"chaosctl/internal/input/textfile"
 	"chaosctl/internal/network/sandboxnet"
 )
@@ -131,7 +132,7 @@ func (l *loader) health(c types.ServiceConfig) *container.Health {
 func (l *loader) environment(c types.ServiceConfig) []string {
 	all := types.Mapping{}
 	for _, file := range c.EnvFiles {
-		read := readEnv
+		read := envfile.Read
 		if file.Format == "raw" && !slices.Contains(l.Ignore, "format") {
 			read = readRawEnv
 		} else if file.Format != "" {

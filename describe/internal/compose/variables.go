@@ -2,7 +2,6 @@ package compose
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -14,7 +13,7 @@ import (
 	"github.com/compose-spec/compose-go/v2/template"
 	"github.com/compose-spec/compose-go/v2/types"
 
-	"chaosctl/internal/input/textfile"
+	"chaosctl/internal/input/envfile"
 )
 
 // setVariables finds those of the main project. They include its name, which each file can use.
@@ -41,7 +40,7 @@ func (l *loader) setVariables(files []*file) (err error) {
 func (l *loader) withDefaults(given types.Mapping, envFiles []string) (types.Mapping, error) {
 	all := given.Clone()
 	for _, path := range envFiles {
-		values, err := readEnv(path, l.recording(all.Resolve))
+		values, err := envfile.Read(path, l.recording(all.Resolve))
 		if err != nil {
 			return nil, err
 		}
@@ -80,16 +79,4 @@ func defaultEnvFiles(dir string) []string {
 		return nil
 	}
 	return []string{path}
-}
-
-func readEnv(path string, lookup dotenv.LookupFn) (map[string]string, error) {
-	text, err := textfile.Read(path, maxFileSize)
-	if err != nil {
-		return nil, err
-	}
-	values, err := dotenv.UnmarshalWithLookup(text, lookup)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
-	}
-	return values, nil
 }

@@ -20,6 +20,7 @@ type Settings struct {
 	Set          map[string]string
 	Command      []string // its words
 	Env          []string // of the command; it is never stored, but the command may have its values
+	FileEnv      []string // the entries of the files under env_file, which are never stored either
 }
 
 // wordSeparator joins the words of a command into one text. No word can contain it.
@@ -76,6 +77,12 @@ func Detect(s Settings) Credentials {
 		d.addAssignment(place{text: inEnv}, entry)
 	}
 	d.found = slices.DeleteFunc(d.found, func(f finding) bool { return f.text == inEnv && !isDistinctive(f.value) })
+	for _, entry := range s.FileEnv {
+		d.addAssignment(place{text: inEnv}, entry)
+		if name, value, _ := strings.Cut(entry, "="); slices.Contains(InPrivateFile(entry), value) {
+			d.add(place{text: inEnv, key: name, before: name + "="}, value)
+		}
+	}
 	for _, text := range append([]string{strings.Join(s.Command, " ")}, s.Command...) { // a flag and its value may be two words
 		d.addText(place{text: len(s.Descriptions), key: "command"}, text)
 	}

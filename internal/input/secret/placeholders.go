@@ -90,6 +90,7 @@ func withhold(s Settings, found []finding) (Settings, Values) {
 	public := s.withTexts(w.texts)
 	public.Set = w.set
 	public.Env = nil
+	public.FileEnv = nil
 	return public, w.values
 }
 

@@ -114,7 +114,7 @@ func (a *Archive) RedactTimeline(t timeline.Timeline) timeline.Timeline {
 // addService also gives the reproducer the paths of the archive. A program from --bin stays out, so only its name remains.
 func (a *Archive) addService(p *campaign.Plan) (err error) {
 	system := &a.Reproducer.System
-	sources := p.AllSources()
+	sources := p.PrivateFiles()
 	public := p.Public()
 	if description := campaign.DescriptionPath(p); description != "" {
 		s := &scripts{archive: a, prefix: "service", secrets: sources}

@@ -66,6 +66,7 @@
     - [port, "`8080`; required for an existing container", "port on which each node listens; `none` for a role with `serves: false` that listens nowhere"]
     - [ports, "", "further ports, for `{{.Ports.NAME}}`"]
     - [env, "", "environment variables of `command`, and of the commands in `init`, `after_start` and `setup`"]
+    - [env_file, "", "[files](descriptions.md#env_file) with such variables, relative to the description; `env` wins"]
     - [files, "", "contents of files by their path in the data folder, written before every start"]
     - [user, "", "owns the data folder, and runs `command`, `init` and `setup`"]
     - [init, "", "commands before a node's first start, and after a fault has emptied its folder"]
