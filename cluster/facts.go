@@ -5,6 +5,7 @@ import "time"
 // Facts holds what a description says about its service beyond the methods of the adapter. An adapter in Go has the zero value.
 type Facts struct {
 	IsDescribed bool
+	IsCompose   bool // the nodes are the services of a Compose file
 
 	// The adapter has the methods for these operations, but the service does not offer them. With a persistent client, the fields
 	// are valid after Connect.

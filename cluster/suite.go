@@ -1,6 +1,8 @@
 package cluster
 
-// SuitePort is a port of a node that the user's own test suite may expect on localhost.
+import "slices"
+
+// SuitePort is a port of a node that a test suite or another node may expect on localhost.
 type SuitePort struct {
 	Local  int // on localhost
 	Node   int
@@ -10,12 +12,26 @@ type SuitePort struct {
 	IsPublished bool
 }
 
-// SuiteProvider is a Server that tells chaosctl up more about its nodes than their main ports.
+// SuiteProvider is a Server that tells labs and chaosctl up where programs expect its nodes.
 type SuiteProvider interface {
-	// SuitePorts returns the further ports in a cluster of a size.
+	// SuitePorts returns those of a cluster of a size.
 	SuitePorts(nodes int) []SuitePort
 	// RedisNodes returns those that run the installed Redis, on whichever port.
 	RedisNodes(nodes int) []int
 	// SuiteVariables returns entries NAME=VALUE for the environment of the suite. The node has the addresses that the suite must use.
 	SuiteVariables(primary NodeConfig) ([]string, error)
+}
+
+// UnambiguousPorts keeps the first published port with a number. It keeps the own port of a node only if no other one has that number.
+func UnambiguousPorts(all []SuitePort) (kept []SuitePort) {
+	for _, p := range all {
+		hasSameNumber := func(other SuitePort) bool { return other.Local == p.Local && other.IsUDP == p.IsUDP }
+		isRival := func(other SuitePort) bool {
+			return hasSameNumber(other) && (other.IsPublished || other.Node != p.Node)
+		}
+		if !slices.ContainsFunc(kept, hasSameNumber) && (p.IsPublished || !slices.ContainsFunc(all, isRival)) {
+			kept = append(kept, p)
+		}
+	}
+	return kept
 }

@@ -155,6 +155,7 @@ func (s *session) Facts() cluster.Facts {
 	}
 	return cluster.Facts{
 		IsDescribed:   true,
+		IsCompose:     s.topology.compose != nil,
 		LacksKeys:     s.lacksKeys(),
 		LacksRead:     lacks(r.read, "get"),
 		LacksDelete:   lacks(r.delete, "delete"),

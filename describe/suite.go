@@ -39,7 +39,10 @@ func (p suiteProvider) SuitePorts(nodes int) (ports []cluster.SuitePort) {
 	t := p.topology
 	for node := range nodes {
 		section, _ := t.node(node)
-		own := slices.Collect(maps.Values(section.Ports))
+		own := slices.Sorted(maps.Values(section.Ports))
+		if port := t.portOf(node); port != 0 {
+			own = append(own, port)
+		}
 		if t.compose != nil {
 			service := t.compose.project.Service(t.roles.Of(node).Name)
 			own = append(own, service.Ports...)

@@ -8,14 +8,12 @@ import (
 	"net"
 	"net/netip"
 	"os"
-	"runtime"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
 
-	"github.com/vishvananda/netns"
 	"golang.org/x/sys/unix"
 
 	"chaosctl/internal/network/nfqueue"
@@ -190,31 +188,16 @@ func (i *interception) dialOnce(ctx context.Context, to netip.AddrPort) (*net.TC
 }
 
 func (i *interception) inNamespace(connect func() (*net.TCPConn, error)) (conn *net.TCPConn, err error) {
-	var thread sync.WaitGroup
-	thread.Go(func() {
-		runtime.LockOSThread() // and never unlock it, so that the thread, which stays in the namespace, ends
-		if err = i.enterNamespace(); err == nil {
-			conn, err = connect()
-		}
+	err = inNetwork(i.namespace, func() (err error) {
+		conn, err = connect()
+		return err
 	})
-	thread.Wait()
 	return conn, err
 }
 
 // mark keeps this interception and earlier ones from redirecting a socket.
 func (i *interception) mark(_, _ string, raw syscall.RawConn) (err error) {
 	controlErr := raw.Control(func(fd uintptr) { err = unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_MARK, i.layer+1) })
-	return errors.Join(controlErr, err)
-}
-
-// enterNamespace moves the thread of the caller to the namespace of the node, unless the interception has ended: a connection may still
-// be opened then. It needs no lock of the network, which would delay it during each call of iptables.
-func (i *interception) enterNamespace() error {
-	raw, err := i.namespace.SyscallConn()
-	if err != nil {
-		return err
-	}
-	controlErr := raw.Control(func(fd uintptr) { err = netns.Set(netns.NsHandle(fd)) })
 	return errors.Join(controlErr, err)
 }
 

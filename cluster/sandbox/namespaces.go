@@ -7,6 +7,8 @@ import (
 
 	"github.com/vishvananda/netns"
 	"golang.org/x/sys/unix"
+
+	"chaosctl/internal/linux/procs"
 )
 
 // namespaces are the network and the host name of a node or of the sandbox.
@@ -41,6 +43,22 @@ func (s namespaces) close() error {
 		return nil
 	}
 	return errors.Join(s.net.Close(), s.uts.Close())
+}
+
+// inNetwork runs a function that may block in a network namespace, unless its file is closed. It needs no lock of the Network, which
+// would delay it during each call of iptables.
+func inNetwork(namespace *os.File, do func() error) error {
+	raw, err := namespace.SyscallConn()
+	if err != nil {
+		return err
+	}
+	return procs.OnSpareThread(func() (err error) {
+		controlErr := raw.Control(func(fd uintptr) { err = netns.Set(netns.NsHandle(fd)) })
+		if err := errors.Join(controlErr, err); err != nil {
+			return err
+		}
+		return do()
+	})
 }
 
 // setSysctl sets a parameter below /proc/sys/net in the calling thread's namespace, if the kernel has it.

@@ -48,6 +48,8 @@ type Network struct {
 	iptables *firewall   // nil before the first impairment
 	names    *nameServer // nil unless ServeNames is active
 	closed   bool
+
+	localhosts map[int]*localhost // by node, or Clients
 }
 
 type node struct {
@@ -78,7 +80,7 @@ func Build(nodes int) (*Network, error) {
 	if err != nil {
 		return nil, explainStep(setUpNetwork, err, readSysctl)
 	}
-	n := &Network{spawner: spawner, stopReaping: procs.ReapOrphans()}
+	n := &Network{spawner: spawner, stopReaping: procs.ReapOrphans(), localhosts: map[int]*localhost{}}
 	if err := n.build(nodes); err != nil {
 		return nil, errors.Join(explainStep(setUpNetwork, err, readSysctl), n.Close())
 	}
@@ -333,6 +335,9 @@ func (n *Network) Close() error {
 		return nil
 	}
 	n.closed = true
+	for _, l := range n.localhosts {
+		l.close()
+	}
 	n.spawner.close()
 	n.stopReaping()
 	errs := []error{n.iptables.closeQueues(), n.stopNameServer()}

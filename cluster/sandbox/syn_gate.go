@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"golang.org/x/net/ipv4"
+	"golang.org/x/net/ipv6"
 	"golang.org/x/sys/unix"
 
 	"chaosctl/internal/network/nfqueue"
@@ -20,6 +21,7 @@ import (
 const (
 	firstGateQueue = 65000 // above the queues of impairments
 	refusedMark    = 1 << 16
+	ownPortMark    = 1 << 17 // no rule redirects it
 	closedPort     = 1
 	synHeaders     = 64 // bytes up to the ports, with all options of IP
 
@@ -29,6 +31,9 @@ const (
 	// claimTimeout ends a connection whose node has given up meanwhile.
 	claimTimeout = time.Second
 )
+
+// errOwnPort from the dial of a gate lets a SYN go on to the address that it names.
+var errOwnPort = errors.New("a process listens on the port itself")
 
 // synGate lets a node connect to an interception only if it could connect to the real server. A listener alone would accept everything.
 //
@@ -85,13 +90,19 @@ func (g *synGate) serve(ctx context.Context) {
 
 func flowOf(packet []byte) (f flow, ok bool) {
 	const portsSize = 4
-	header, err := ipv4.ParseHeader(packet)
-	if err != nil || len(packet) < header.Len+portsSize {
+	var to net.IP
+	var headerSize int
+	if header, err := ipv6.ParseHeader(packet); err == nil && header.Version == ipv6.Version {
+		to, headerSize = header.Dst, ipv6.HeaderLen
+	} else if header, err := ipv4.ParseHeader(packet); err == nil {
+		to, headerSize = header.Dst.To4(), header.Len
+	}
+	destination, ok := netip.AddrFromSlice(to)
+	if !ok || len(packet) < headerSize+portsSize {
 		return flow{}, false
 	}
-	ports := packet[header.Len:]
-	destination, ok := netip.AddrFromSlice(header.Dst.To4())
-	return flow{binary.BigEndian.Uint16(ports), netip.AddrPortFrom(destination, binary.BigEndian.Uint16(ports[2:]))}, ok
+	ports := packet[headerSize:]
+	return flow{binary.BigEndian.Uint16(ports), netip.AddrPortFrom(destination, binary.BigEndian.Uint16(ports[2:]))}, true
 }
 
 func (g *synGate) begin(ctx context.Context, syn nfqueue.Packet) {
@@ -118,9 +129,12 @@ func (g *synGate) connect(ctx context.Context, syn uint32, f flow, a *attempt) {
 	server, err := g.dial(dialing, f.to)
 	if err != nil {
 		g.abandon(f, a)
-		if errors.Is(err, unix.ECONNREFUSED) {
+		switch {
+		case errors.Is(err, errOwnPort):
+			_ = g.queue.PassMarked(syn, ownPortMark)
+		case errors.Is(err, unix.ECONNREFUSED):
 			_ = g.queue.PassMarked(syn, refusedMark)
-		} else {
+		default:
 			_ = g.queue.Decide(syn, errors.Is(err, unix.ECONNRESET)) // such a server has accepted the connection
 		}
 		return

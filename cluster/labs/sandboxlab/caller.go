@@ -19,7 +19,7 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// The roles of the caller, and of the nodes of a system without roles. In a lab with a caller, the names of all roles resolve.
+// The roles of the caller, and of the nodes of a system without roles. In a lab with a caller, both names resolve.
 const (
 	CallerRole  = "command"
 	DefaultRole = "server"

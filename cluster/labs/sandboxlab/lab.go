@@ -112,9 +112,11 @@ func (l sandboxLab) NewCluster(server cluster.Server, configs []cluster.NodeConf
 	if named, ok := server.(aliased); ok {
 		aliases = named.Aliases()
 	}
-	standIns := cluster.FactsOf(server).StandIns
+	facts := cluster.FactsOf(server)
+	standIns := facts.StandIns
 	needsNames := aliases != nil || len(standIns) > 0 // other nodes also work on a host that lets no name server be set
-	if (l.hasCaller || needsNames) && aliases == nil {
+	hasRoles := facts.IsDescribed && len(configs) > 0 && configs[0].Roles.Of(0).Name != ""
+	if (l.hasCaller || needsNames || hasRoles) && aliases == nil {
 		aliases = roleNames(configs)
 	}
 	for node, s := range standIns {
@@ -128,6 +130,9 @@ func (l sandboxLab) NewCluster(server cluster.Server, configs []cluster.NodeConf
 		if err := l.network.Clear(node); err != nil {
 			return nil, err
 		}
+	}
+	if err := l.openLocalhosts(server, len(configs)); err != nil {
+		return nil, err
 	}
 	runtime := NewRuntime(machine, max(len(configs), len(aliases)))
 	runtime.silencer = l.network.Traffic().Silencer()

@@ -31,6 +31,21 @@ func StartTied(cmd *exec.Cmd, ended chan<- struct{}) error {
 	return <-started
 }
 
+// OnSpareThread runs a function on a thread that ends afterwards.
+func OnSpareThread(job func() error) error {
+	result := make(chan error)
+	go func() {
+		runtime.LockOSThread()
+		if syscall.Gettid() == syscall.Getpid() { // the main thread cannot end, so it stays locked while another thread runs the job
+			defer runtime.UnlockOSThread()
+			result <- OnSpareThread(job)
+			return
+		}
+		result <- job()
+	}()
+	return <-result
+}
+
 // Thread runs functions one after the other on a thread of its own. Processes that they start inherit its namespaces, and get their
 // death signal when it is closed.
 type Thread struct {

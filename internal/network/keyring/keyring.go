@@ -33,6 +33,7 @@ type Keyring struct {
 	*authority
 	store   Store
 	holders procs.HolderFinder
+	clients sync.Map // of Forward, by the ends of the opened connection
 
 	mu     sync.Mutex // guards the fields below
 	mode   func(from, to int) Mode

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -133,11 +134,27 @@ func tracesOf(chain []*x509.Certificate) (traces [][]byte) {
 	return traces
 }
 
+// ends identifies a connection within a lab.
+type ends struct{ from, to netip.AddrPort }
+
+// Forward lets CallerOf follow a connection that chaosctl has opened for a client. The keyring may be nil.
+func (k *Keyring) Forward(client, opened *net.TCPConn) (forget func()) {
+	if k == nil {
+		return func() {}
+	}
+	key := ends{opened.LocalAddr().(*net.TCPAddr).AddrPort(), opened.RemoteAddr().(*net.TCPAddr).AddrPort()}
+	k.clients.Store(key, client)
+	return func() { k.clients.CompareAndDelete(key, client) }
+}
+
 // CallerOf returns the process at the other end of a connection, which may have been redirected in another network namespace, or 0.
 func (k *Keyring) CallerOf(conn *net.TCPConn) (pid int) {
 	to, err := redirect.Destination(conn)
 	if err != nil {
 		to = conn.LocalAddr().(*net.TCPAddr).AddrPort()
+	}
+	if client, isForwarded := k.clients.Load(ends{conn.RemoteAddr().(*net.TCPAddr).AddrPort(), to}); isForwarded {
+		return k.CallerOf(client.(*net.TCPConn))
 	}
 	var peer procs.Connection
 	var isOpen bool

@@ -7,7 +7,6 @@ import (
 	"net"
 	"os"
 	"os/exec"
-	"runtime"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -15,6 +14,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/labs/sandboxlab"
 	"chaosctl/internal/linux/privatetmp"
+	"chaosctl/internal/linux/procs"
 	"chaosctl/internal/network/relay"
 	"chaosctl/runner/tools/up/callers"
 )
@@ -63,7 +63,7 @@ func (c *caller) do(job func() error) error {
 
 // onOwnThread is do for a function that changes its thread even without a sandbox.
 func (c *caller) onOwnThread(job func() error) error {
-	return onSpareThread(func() error {
+	return procs.OnSpareThread(func() error {
 		for _, namespace := range c.namespaces {
 			if err := unix.Setns(int(namespace.Fd()), 0); err != nil {
 				return fmt.Errorf("enter the network of the command: %w", err)
@@ -71,21 +71,6 @@ func (c *caller) onOwnThread(job func() error) error {
 		}
 		return job()
 	})
-}
-
-// onSpareThread runs a function on a thread that ends afterwards.
-func onSpareThread(job func() error) error {
-	result := make(chan error)
-	go func() {
-		runtime.LockOSThread()
-		if unix.Gettid() == os.Getpid() { // the main thread cannot end, so it stays locked while another thread runs the job
-			defer runtime.UnlockOSThread()
-			result <- onSpareThread(job)
-			return
-		}
-		result <- job()
-	}()
-	return <-result
 }
 
 // listen opens a port that, in a sandbox, only the command reaches.

@@ -153,7 +153,10 @@ func (h *host) run(ctx context.Context, catalog *live.Catalog) (err error) {
 			return err
 		}
 	}
-	if err := h.openLocalhost(ctx, session, nodes); err != nil {
+	if h.caller.hasOwnNetwork() {
+		go h.follower.watch(ctx)
+	}
+	if err := h.openLocalhost(ctx, opened, session.Server(), nodes.Nodes); err != nil {
 		return err
 	}
 	listener, err := h.caller.listen(ctx)
@@ -178,19 +181,6 @@ func (h *host) run(ctx context.Context, catalog *live.Catalog) (err error) {
 
 // isServedFromOutside reports whether the tests run on the host, and the nodes in a sandbox.
 func (h *host) isServedFromOutside() bool { return h.Serves && h.caller.hasOwnNetwork() }
-
-// openLocalhost does nothing on the network of the host, whose ports belong to other programs. The guard leads to the nodes there.
-func (h *host) openLocalhost(ctx context.Context, session *live.Session, nodes api.Cluster) error {
-	if !h.caller.hasOwnNetwork() {
-		return nil
-	}
-	go h.follower.watch(ctx)
-	if h.Serves {
-		return nil
-	}
-	l := localhost{caller: h.caller, callers: h.callers, follower: &h.follower, nodes: nodes.Nodes}
-	return l.open(ctx, localPortsOf(session.Server(), nodes.Nodes))
-}
 
 func (h *host) newSession(ctx context.Context, catalog *live.Catalog, opened lab.Lab) (*live.Session, error) {
 	c := h.Campaign

@@ -22,7 +22,7 @@ import (
 const AllowAll = "all"
 
 // CheckGuard returns why this host cannot filter the connections of a command.
-func CheckGuard() error { return onSpareThread(confine.CheckGuard) }
+func CheckGuard() error { return procs.OnSpareThread(confine.CheckGuard) }
 
 // guarding says how the command is kept from the servers of the host.
 type guarding struct {

@@ -65,7 +65,7 @@ func routesOf(session *live.Session, c api.Cluster, isOutside bool) Routes {
 	for _, p := range all {
 		r.Ports[p.Local] = Route{}
 	}
-	for _, p := range unambiguous(all) {
+	for _, p := range cluster.UnambiguousPorts(all) {
 		if p.Target == described[p.Node].Port {
 			r.Ports[p.Local] = toMainPort(p.Node)
 		} else if !isOutside {
