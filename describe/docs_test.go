@@ -1,6 +1,7 @@
 package describe_test
 
 import (
+	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -86,7 +87,7 @@ func checkBlock(block, folder string) error {
 		_, err := describe.ParseFaults(block, folder, nil, func(int) int { return 8080 }, nil)
 		return err
 	}
-	if err := writeComposeFiles(keys, folder); err != nil {
+	if err := errors.Join(writeComposeFiles(keys, folder), writeEnvFiles(keys, folder)); err != nil {
 		return err
 	}
 	isForUp := hasAnyKey(keys, "up") || len(keys) == 2 && hasAnyKey(keys, "name") && hasAnyKey(keys, "roles")
@@ -170,6 +171,17 @@ func writeComposeFiles(keys map[string]any, folder string) error {
 		}
 	}
 	return nil
+}
+
+func writeEnvFiles(keys map[string]any, folder string) (err error) {
+	roles, _ := keys["roles"].(map[string]any)
+	for _, role := range roles {
+		settings, _ := role.(map[string]any)
+		for _, name := range stringsOf(settings["env_file"]) {
+			err = errors.Join(err, os.WriteFile(filepath.Join(folder, filepath.Base(name)), nil, 0o600))
+		}
+	}
+	return err
 }
 
 // stringsOf returns a string, or those of a list.

@@ -201,5 +201,8 @@ func checkDescription(stored *Plan, set map[string]string) []error {
 	if err == nil && current.Definition == stored.Definition && current.Compose == stored.Compose {
 		return nil
 	}
+	if text, _ := os.ReadFile(path); string(text) == stored.Definition && stored.Compose == "" { // the preflight names a missing env_file
+		return nil
+	}
 	return []error{fmt.Errorf("the description has changed since the campaign, which replays its stored copy: to test the change, add --system %s", path)}
 }
