@@ -128,17 +128,32 @@ func (p *Params) Text(name string) string {
 }
 
 // Reject refuses the value of a parameter. The problem completes a sentence, such as "is longer than the delay".
-func (p *Params) Reject(name, problem string) { p.reject(name, problem, anotherValue) }
+// If it begins with "cannot be combined" or "needs", the message does not ask for another value, because none would help.
+func (p *Params) Reject(name, problem string) {
+	switch {
+	case strings.HasPrefix(problem, "cannot be combined"):
+		p.addError(name, problem, "only one of them")
+	case strings.HasPrefix(problem, "needs "):
+		p.addError(name, problem, "that too, or remove "+name)
+	default:
+		p.reject(name, problem, anotherValue)
+	}
+}
 
 // reject names the accepted values in the words of the Param, if it has some.
 func (p *Params) reject(name, problem, accepted string) {
+	param, _ := p.spec.param(name)
+	p.addError(name, problem, cmp.Or(param.Range, accepted))
+}
+
+// addError keeps only the first problem of a parameter.
+func (p *Params) addError(name, problem, advice string) {
 	value := p.Text(name)
 	if slices.Contains(p.rejected, name) {
 		return
 	}
-	param, _ := p.spec.param(name)
 	p.rejected = append(p.rejected, name)
-	p.errs = append(p.errs, &ParameterError{Fault: p.fault, Parameter: name, Value: value, Problem: problem, Range: cmp.Or(param.Range, accepted)})
+	p.errs = append(p.errs, &ParameterError{Fault: p.fault, Parameter: name, Value: value, Problem: problem, Range: advice})
 }
 
 // Duration reads a duration from 1ms to 10m.

@@ -96,7 +96,7 @@ func loseResponse(p *fault.Params, _ disturbance, r *proxy.Rule) {
 		p.Need(lab.Silence)
 	}
 	if r.EndsAtTimeout {
-		p.Reject("until", "cannot be combined with request: use response=late")
+		p.Reject("until", "cannot be combined with request, which has response=late for that")
 	}
 }
 
