@@ -3,9 +3,6 @@ package cluster
 import (
 	"errors"
 	"fmt"
-	"regexp"
-	"slices"
-	"strings"
 
 	"chaosctl/internal/input/bounded"
 	"chaosctl/metrics/history"
@@ -31,7 +28,7 @@ type ExitedError struct {
 }
 
 func (e *ExitedError) Error() string {
-	return fmt.Sprintf("%s ended before it was ready (%s)%s", NodeConfig{Index: e.Node, Roles: e.Roles}.Label(), e.Status, excerpt(e.Output))
+	return fmt.Sprintf("%s ended before it was ready (%s)%s", NodeConfig{Index: e.Node, Roles: e.Roles}.Label(), e.Status, Excerpt(e.Output))
 }
 
 // NotReadyError reports that a node was killed because it was not ready in time.
@@ -43,24 +40,7 @@ type NotReadyError struct {
 }
 
 func (e *NotReadyError) Error() string {
-	return fmt.Sprintf("%s was not ready: %v%s", NodeConfig{Index: e.Node, Roles: e.Roles}.Label(), e.Err, excerpt(e.Output))
+	return fmt.Sprintf("%s was not ready: %v%s", NodeConfig{Index: e.Node, Roles: e.Roles}.Label(), e.Err, Excerpt(e.Output))
 }
 
 func (e *NotReadyError) Unwrap() error { return e.Err }
-
-var problemLine = regexp.MustCompile(
-	`(?i)error|fatal|panic|fail|cannot|can't|unable|denied|refused|invalid|in use|no such|not found`)
-
-// excerpt returns the first line that names a problem, or else the first line, and the last two.
-func excerpt(output []string) string {
-	if len(output) == 0 {
-		return "; it wrote nothing"
-	}
-	first := max(0, slices.IndexFunc(output, problemLine.MatchString))
-	last := max(first+1, len(output)-2)
-	shown := output[first : first+1 : first+1]
-	if last > first+1 {
-		shown = append(shown, "...")
-	}
-	return ": " + strings.Join(append(shown, output[last:]...), " | ")
-}

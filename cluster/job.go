@@ -70,9 +70,9 @@ func (e jobError) Unwrap() error { return e.err }
 func (e jobError) Error() string {
 	text := e.err.Error()
 	if exited, ok := errors.AsType[*ExitedError](e.err); ok {
-		text = exited.Status + excerpt(exited.Output)
+		text = exited.Status + Excerpt(exited.Output)
 	} else if late, ok := errors.AsType[*NotReadyError](e.err); ok {
-		text = fmt.Sprintf("it has not ended: %v%s", late.Err, excerpt(late.Output))
+		text = fmt.Sprintf("it has not ended: %v%s", late.Err, Excerpt(late.Output))
 	}
 	if errors.Is(e.err, errNeedsRoot) {
 		text = errNeedsRoot.Error() + ": " + text

@@ -1,7 +1,6 @@
 package live
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -257,13 +256,12 @@ func (k *keeper) probe(ctx context.Context) error {
 }
 
 func describeCrash(n lab.Node) string {
-	const quotedLines = 5
-	tail := cluster.NewTail(quotedLines)
+	const searchedLines = 40
+	tail := cluster.NewTail(searchedLines)
 	if log, err := n.Log(); err == nil {
 		_, _ = io.Copy(tail, log) // the exit is reported in any case
 		log.Close()
 	}
 	exits := n.Exits()
-	lines := cmp.Or(strings.Join(tail.Lines(), " | "), "it wrote nothing")
-	return fmt.Sprintf("%s has ended by itself (%s): %s", n.Config().Label(), exits[len(exits)-1].Status, lines)
+	return fmt.Sprintf("%s has ended by itself (%s)%s", n.Config().Label(), exits[len(exits)-1].Status, cluster.Excerpt(tail.Lines()))
 }
