@@ -26,6 +26,7 @@ func (n *Node) launch(ctx context.Context, record func(launchedRun)) error {
 	output := newStartTail()
 	err := n.prepare(ctx, config)
 	if err == nil {
+		config.Output = output.Lines
 		err = n.startCommand(ctx, config, io.MultiWriter(output, n.log, wrote), func(r OwnRun) { record(launchedRun{r, config, output}) })
 	}
 	if err != nil {

@@ -42,7 +42,7 @@ func (n *Node) prepare(ctx context.Context, config NodeConfig) error {
 		err = remote.Refresh(ctx, config.Index)
 	}
 	if p, ok := n.system.(Provisioner); ok && err == nil {
-		err = p.Init(ctx, config, n.run)
+		err = n.runSteps(ctx, config, p.Init)
 	}
 	return err
 }
@@ -52,21 +52,35 @@ func (n *Node) MarkEmptied() { n.wasEmptied.Store(true) }
 
 func (n *Node) setup(ctx context.Context) error {
 	if p, ok := n.system.(Provisioner); ok {
-		if err := p.Setup(ctx, n.config, n.run); err != nil {
+		if err := n.runSteps(ctx, n.config, p.Setup); err != nil {
 			return fmt.Errorf("set up the cluster: %w", err)
 		}
 	}
 	return nil
 }
 
-// run is a RunFunc.
-func (n *Node) run(ctx context.Context, cmd *exec.Cmd) error {
+// runSteps gives a method of a Provisioner the output of its own commands, so that it can say why one takes long.
+func (n *Node) runSteps(ctx context.Context, config NodeConfig, steps func(context.Context, NodeConfig, RunFunc) error) error {
+	output := newStartTail()
+	config.Output = output.Lines
+	return steps(ctx, config, func(ctx context.Context, cmd *exec.Cmd) error {
+		copyOutput(cmd, output)
+		return n.run(ctx, cmd)
+	})
+}
+
+func copyOutput(cmd *exec.Cmd, to io.Writer) {
 	for _, out := range []*io.Writer{&cmd.Stdout, &cmd.Stderr} {
 		if *out == nil {
 			*out = io.Discard
 		}
-		*out = io.MultiWriter(n.log, *out)
+		*out = io.MultiWriter(to, *out)
 	}
+}
+
+// run is a RunFunc.
+func (n *Node) run(ctx context.Context, cmd *exec.Cmd) error {
+	copyOutput(cmd, n.log)
 	if runner, ok := n.runtime.(commandRunner); ok {
 		return runner.Run(ctx, n.config.Index, cmd)
 	}

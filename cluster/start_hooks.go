@@ -19,3 +19,9 @@ func CompleteStart(ctx context.Context, server Server, node NodeConfig, run RunF
 	}
 	return server.Ready(ctx, node)
 }
+
+// SlowStartReporter is a Server that can say why the first start of a node takes long, well before its time limit.
+type SlowStartReporter interface {
+	// ReportSlowStartsTo must precede the first start.
+	ReportSlowStartsTo(report func(line string))
+}

@@ -45,6 +45,7 @@ type NodeConfig struct {
 	Dir       string          // the node's own data directory
 	HasRun    bool            // it has been started before, so it may have data; only for Command and Ready
 	Wrote     <-chan struct{} // gets a value after the node has written output; only for Ready
+	Output    func() []string // returns the first and last lines of this run, or of the steps of Init or Setup; may be nil
 	// Remote means that the node runs on another host. Its lab then copies Dir, and finds the program and the user (USER, if the command
 	// has a Credential) there.
 	Remote        bool

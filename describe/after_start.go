@@ -64,13 +64,18 @@ func (s starter) runAfterStart(ctx context.Context, n cluster.NodeConfig, run cl
 		return nil
 	}
 	s.CloseIdle() // connections to an earlier process of the node
-	if err := s.awaitOwnPort(ctx, n); err != nil {
+	stop := s.watchStart(n, "its port")
+	err := s.awaitOwnPort(ctx, n)
+	stop()
+	if err != nil {
 		return err
 	}
 	v := s.variables(n)
 	for _, r := range steps {
-		s.report(v, r.Path())
-		if err := repeat(ctx, func(ctx context.Context) error { return s.provision(ctx, r, &v, run) }); err != nil {
+		stop := s.watchStart(n, r.Path())
+		err := repeat(ctx, func(ctx context.Context) error { return s.provision(ctx, r, &v, run) })
+		stop()
+		if err != nil {
 			return fmt.Errorf("%s: %w", r.Path(), err)
 		}
 	}

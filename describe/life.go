@@ -69,8 +69,10 @@ func (s starter) Init(ctx context.Context, n cluster.NodeConfig, run cluster.Run
 		return err
 	}
 	for _, r := range steps {
-		s.report(v, r.Path())
-		if err := s.provision(ctx, r, &v, run); err != nil {
+		stop := s.watchStart(n, r.Path())
+		err := s.provision(ctx, r, &v, run)
+		stop()
+		if err != nil {
 			return fmt.Errorf("%s: %w", r.Path(), err)
 		}
 	}
@@ -131,9 +133,10 @@ func (s starter) Setup(ctx context.Context, n cluster.NodeConfig, run cluster.Ru
 	v := s.variables(n)
 	_, path := s.topology.node(n.Index)
 	for _, r := range s.requests.starts[path].setup {
-		s.report(v, r.Path())
-		attempt := func() error { return s.provision(ctx, r, &v, run) }
-		if err := retrySetup(ctx, max(setupPatience, r.Timeout()), attempt); err != nil {
+		stop := s.watchStart(n, r.Path())
+		err := retrySetup(ctx, max(setupPatience, r.Timeout()), func() error { return s.provision(ctx, r, &v, run) })
+		stop()
+		if err != nil {
 			return fmt.Errorf("%s: %w", r.Path(), err)
 		}
 		if err := s.resumeStarts(ctx); err != nil {
@@ -180,7 +183,7 @@ func (s starter) Ready(ctx context.Context, n cluster.NodeConfig) error {
 	if node.Ready == nil && node.hasNoPort {
 		awaited = "its container"
 	}
-	s.report(s.variables(n), awaited)
+	defer s.watchStart(n, awaited)()
 	return s.awaitReady(ctx, n)
 }
 
@@ -204,7 +207,7 @@ func (s starter) awaitReady(ctx context.Context, n cluster.NodeConfig) error {
 		return s.awaitHealthy(ctx, n)
 	}
 	err := cluster.Await(ctx, readyInterval, func(ctx context.Context) error {
-		return s.ask(ctx, s.requests.starts[path].ready, n).Err()
+		return s.noteAttempt(n.Index, s.ask(ctx, s.requests.starts[path].ready, n).Err())
 	})
 	if err != nil {
 		return fmt.Errorf("%s.ready: %w", path, err)
@@ -222,9 +225,9 @@ func (s starter) formCluster(ctx context.Context, n cluster.NodeConfig) error {
 			return fmt.Errorf("wait until all ports are open: %w", err)
 		}
 	}
-	s.report(v, path+".form_cluster")
+	defer s.watchStart(n, path+".form_cluster")()
 	err := cluster.Await(ctx, readyInterval, func(ctx context.Context) error {
-		return s.ask(ctx, s.requests.starts[path].formCluster, n).Err()
+		return s.noteAttempt(n.Index, s.ask(ctx, s.requests.starts[path].formCluster, n).Err())
 	})
 	if err != nil {
 		return fmt.Errorf("%s.form_cluster: %w", path, err)

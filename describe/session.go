@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os/exec"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -29,6 +30,9 @@ type session struct {
 	state     *clusterState
 	redactor  *secret.Redactor // learns the credentials that the service hands out
 	progress  func(string)     // gets what the start of a node waits for; may be nil
+
+	onSlowStart func(string) // replaces progress for a start that takes long; may be nil
+	startErrors sync.Map     // of the last attempt of a step, by node
 
 	hasGuessedCookies atomic.Bool // a request had cookies that the description does not ask for
 }
@@ -137,7 +141,7 @@ func (s *session) provision(ctx context.Context, r *request.Request, v *expand.V
 	if r.Place() == request.Setup {
 		s.state.save(got.Saved)
 	}
-	return got.Err()
+	return s.noteAttempt(v.Node, got.Err())
 }
 
 // report says what the start of a node waits for.

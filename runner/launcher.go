@@ -111,6 +111,10 @@ func ServeShards(newPlan func(Campaign) (*Plan, error), runCrashPoints CrashPoin
 		if !s.plan.Place.Sandboxed {
 			r.Emit = withoutBlocking(r.Emit)
 		}
+		if reporter, ok := r.Server.(cluster.SlowStartReporter); ok {
+			emit := r.Emit
+			reporter.ReportSlowStartsTo(func(line string) { emit(event.Event{Type: event.StartDelayed, Time: time.Now(), Message: line}) })
+		}
 		current := r.Lab
 		if s.plan.Place.SharesHost && s.Campaign.Definition != "" {
 			r.NextLab = func(ctx context.Context) lab.Lab {

@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"time"
 
 	"chaosctl/internal/cli/termtext"
+	"chaosctl/internal/input/message"
 	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics"
 	"chaosctl/reports"
@@ -37,6 +39,7 @@ type progress struct {
 	cycles      int               // finished
 	acked       int               // in finished cycles
 	running     map[int]int       // acknowledged writes of the running cycles, by shard
+	delays      []string          // the reasons that showDelayLocked has printed, normalized
 	lastPrint   time.Time
 	hasEstimate bool
 	stage       *event.Event // the last stage that started
@@ -123,6 +126,16 @@ func (p *progress) printLocked(text string) {
 	fmt.Fprintf(p.out, "%s %s\n", p.lastPrint.UTC().Format(time.RFC3339), text)
 }
 
+// showDelayLocked prints a few different reasons, and none once the service has worked. Each cluster would repeat them.
+func (p *progress) showDelayLocked(reason string) {
+	const maxDelays = 10
+	key := message.Normalize(reason)
+	if p.acked == 0 && len(p.delays) < maxDelays && !slices.Contains(p.delays, key) {
+		p.delays = append(p.delays, key)
+		p.printLocked("waiting=" + strconv.Quote(message.Shorten(reason)))
+	}
+}
+
 func (p *progress) handle(e event.Event) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -143,6 +156,8 @@ func (p *progress) handle(e event.Event) {
 	case event.CycleRevised:
 		p.printLocked(formatCycle(*e.Record, p.lastCycle()) + " revised=true")
 		p.announceLocked(*e.Record)
+	case event.StartDelayed:
+		p.showDelayLocked(e.Message)
 	case event.WorkersChanged:
 		p.printLocked("workers=" + strconv.Quote(e.Message))
 	case event.TrialFinished:

@@ -4,11 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/input/message"
 	"chaosctl/internal/input/unreadable"
 	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
@@ -19,6 +22,7 @@ import (
 const (
 	warmupWriteTimeout = 5 * time.Second // of one write, unless the system allows more
 	maxWarmupTries     = 100_000         // more than fit into its time, so that the writes of all nodes have different numbers
+	slowWarmUp         = 2 * time.Second // then the progress shows its response, because the limit may be minutes away
 	visibilityTimeout  = time.Second     // until every node shows it
 
 	// A node is read-only once it has promptly refused writes for refusalTimeout, or promptly failed them for errorTimeout.
@@ -65,11 +69,11 @@ func (w *warmer) run(ctx context.Context, space string) error {
 		return context.Cause(ctx)
 	case isRefusal(last):
 		return &event.StopReason{Code: event.WriteRefused, Message: fmt.Sprintf(
-			"the system refused the warm-up write (status %d): %s", last.Code, reasonOf(last))}
+			"the system refused the warm-up write (status %d): %s%s", last.Code, reasonOf(last), w.loggedProblems())}
 	case last.Outcome != cluster.Acknowledged && time.Since(began) < timeout:
-		return w.past.clusterFailed(fmt.Errorf("no warm-up write was acknowledged before its node exited: %s", describe(last)))
+		return w.past.clusterFailed(fmt.Errorf("no warm-up write was acknowledged before its node exited: %s%s", describe(last), w.loggedProblems()))
 	case last.Outcome != cluster.Acknowledged:
-		return w.past.clusterFailed(fmt.Errorf("no warm-up write was acknowledged within %v: %s", timeout, describe(last)))
+		return w.past.clusterFailed(fmt.Errorf("no warm-up write was acknowledged within %v: %s%s", timeout, describe(last), w.loggedProblems()))
 	}
 	w.firstID = last.ID
 	w.usage.sample(ctx)
@@ -88,6 +92,7 @@ func (w *warmer) firstWrite(ctx context.Context, space string, writeTimeout, tim
 	deadline := began.Add(timeout)
 	limited, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
+	isReported := w.past.hasWarmedUp
 	wait.Poll(limited, func(try int) bool {
 		writeCtx, cancel := context.WithTimeout(limited, writeTimeout)
 		defer cancel()
@@ -99,9 +104,37 @@ func (w *warmer) firstWrite(ctx context.Context, space string, writeTimeout, tim
 		last = result
 		keepsRefusing := isRefusal(last) && !last.NotLeader && try > 1 && time.Since(began) >= refusalTimeout
 		isHopeless := keepsRefusing || !w.nodes.isRunning(node) || unreadable.Is(last.Err)
-		return last.Outcome == cluster.Acknowledged || isHopeless
+		isOver := last.Outcome == cluster.Acknowledged || isHopeless
+		if !isOver && !isReported && time.Since(began) >= slowWarmUp {
+			isReported = true
+			w.rec.emit(event.Event{Type: event.StartDelayed, Message: "the warm-up fails: " + describe(last) + w.loggedProblems()})
+		}
+		return isOver
 	})
 	return last
+}
+
+// loggedProblems returns the last error or message of each node that has exited or serves, because a status 500 seldom names its cause. It is empty
+// once the service has worked: the result of a cycle then has the logs.
+func (w *warmer) loggedProblems() (text string) {
+	const searchedLines = 200
+	if w.past.hasWarmedUp {
+		return ""
+	}
+	for _, node := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(w.nodes.down(), w.nodes.readable())))) {
+		log, err := w.nodes.node(node).Log()
+		if err != nil {
+			continue
+		}
+		tail := cluster.NewTail(searchedLines)
+		_, _ = io.Copy(tail, log) // a part is enough
+		_ = log.Close()
+		last := message.Last(tail.Lines()).Message
+		if last != "" && !strings.Contains(text, last) {
+			text += fmt.Sprintf("; the log of %s says: %s", w.nodes.label(node), last)
+		}
+	}
+	return text
 }
 
 // findWriters finds the nodes that accept changes, if clients use no leader. Others may be read-only replicas.

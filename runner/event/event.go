@@ -16,6 +16,7 @@ type Type string
 // The types of events.
 const (
 	StageStarted      Type = "stage_started"
+	StartDelayed      Type = "start_delayed"   // a start or a warm-up has not succeeded yet; Message says why
 	LoadProgressed    Type = "load_progressed" // Acked has grown during a long load
 	FaultInjected     Type = "fault_injected"
 	FaultHealed       Type = "fault_healed"

@@ -54,6 +54,9 @@ func newCycleCheck(c *testCluster, p *runner.Plan, functions []string) *cycleChe
 		if e.Type == event.KeysRemoved && e.Error != "" {
 			c.keysLeft = e.Error
 		}
+		if e.Type == event.StartDelayed {
+			c.Progress(e.Message)
+		}
 	}
 	r.Continues = func(int) bool { return true }
 	if c.attached == nil {
