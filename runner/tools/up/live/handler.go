@@ -109,7 +109,7 @@ func serveHeal(ctx context.Context, s *Session, r *http.Request) (api.Evidence, 
 		return api.Evidence{}, err
 	}
 	if id := r.PathValue("id"); id != "" {
-		return s.heal(r.Context(), id, allowsNoEffect)
+		return s.heal(ctx, r.Context(), id, allowsNoEffect)
 	}
 	return s.healAll(ctx, r.Context(), clientOf(r), allowsNoEffect)
 }

@@ -14,7 +14,7 @@ import (
 )
 
 // heal ends some started faults, once.
-func (s *Session) heal(ctx context.Context, id string, allowsNoEffect bool) (api.Evidence, error) {
+func (s *Session) heal(nodesCtx, ctx context.Context, id string, allowsNoEffect bool) (api.Evidence, error) {
 	s.mu.Lock()
 	g := cmp.Or(s.groups[id], s.healed[id])
 	delete(s.groups, id)
@@ -23,7 +23,7 @@ func (s *Session) heal(ctx context.Context, id string, allowsNoEffect bool) (api
 	if g == nil {
 		return api.Evidence{}, &api.Error{Code: api.NotFound, Message: fmt.Sprintf("no fault has the id %q, or it is healed already", id)}
 	}
-	return s.healGroups(ctx, []*group{g}, allowsNoEffect)
+	return s.healGroups(nodesCtx, ctx, []*group{g}, allowsNoEffect)
 }
 
 // groupsInOrder returns the faults that wait for their heal, the newest first; mu is held.
@@ -55,7 +55,7 @@ func (s *Session) healAll(nodesCtx, ctx context.Context, client int, allowsNoEff
 		_, _ = g.heal(ctx) // its own test gets the result
 	}
 	groups = slices.DeleteFunc(groups, (*group).endIfOrphaned)
-	evidence, healErr := s.healGroups(ctx, groups, allowsNoEffect)
+	evidence, healErr := s.healGroups(nodesCtx, ctx, groups, allowsNoEffect)
 	_, err := s.finishTest(nodesCtx)
 	if err := errors.Join(healErr, err); err != nil {
 		return evidence, &api.Error{Code: codeOf(err), Message: err.Error(), Evidence: &evidence}
@@ -63,7 +63,7 @@ func (s *Session) healAll(nodesCtx, ctx context.Context, client int, allowsNoEff
 	return evidence, nil
 }
 
-func (s *Session) healGroups(ctx context.Context, groups []*group, allowsNoEffect bool) (api.Evidence, error) {
+func (s *Session) healGroups(nodesCtx, ctx context.Context, groups []*group, allowsNoEffect bool) (api.Evidence, error) {
 	evidence := api.Evidence{Effective: true, Faults: []api.Effect{}, Down: []int{}}
 	var errs []error
 	var misses []string
@@ -83,6 +83,7 @@ func (s *Session) healGroups(ctx context.Context, groups []*group, allowsNoEffec
 		}
 	}
 	if d := s.newest.Load(); d != nil && slices.ContainsFunc(groups, func(g *group) bool { return g.deployment == d && !wait.IsClosed(d.closing) }) {
+		errs = append(errs, d.keeper.restartExited(nodesCtx))
 		evidence.Down = d.keeper.down()
 		errs = append(errs, d.keeper.takeCrashes())
 	}

@@ -55,8 +55,7 @@ func (k *keeper) afterHeal(ctx context.Context, w history.FaultWindow, release f
 // mayExitLater reports whether a node may be about to give up because of a fault.
 func mayExitLater(w history.FaultWindow) bool { return w.Effective && (w.DiskFailed || w.Starved) }
 
-// restartAfter starts the nodes that are down. One that fails while another fault is active may need that one healed, so the next heal
-// tries it again.
+// restartAfter starts the nodes that are down. The next heal tries again those that fail.
 func (k *keeper) restartAfter(ctx context.Context, w history.FaultWindow, release func()) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -79,7 +78,19 @@ func (k *keeper) restartAfter(ctx context.Context, w history.FaultWindow, releas
 	}
 	k.noteFailedStarts(w)
 	// A node that has exited under another fault waits for the heal of that one, which may allow the exit.
-	nodes := slices.DeleteFunc(k.startable(), func(node int) bool { return k.isClaimed(node) && k.hasCrashed(node) })
+	return k.restart(ctx, slices.DeleteFunc(k.startable(), func(node int) bool { return k.isClaimed(node) && k.hasCrashed(node) }))
+}
+
+// restartExited starts the nodes that have ended after their fault. A fault with count=1 is over before its error ends the caller.
+// It leaves out the nodes that restartAfter has just failed to start.
+func (k *keeper) restartExited(ctx context.Context) error {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.restart(ctx, slices.DeleteFunc(k.startable(), func(node int) bool { return k.isClaimed(node) || k.excused[node] }))
+}
+
+// restart reports a failed start only if no fault is active, because the node may need that one healed; mu is held.
+func (k *keeper) restart(ctx context.Context, nodes []int) error {
 	k.noteCrashes(nodes)
 	err := k.start(ctx, nodes)
 	if k.claims.isEmpty() {
