@@ -89,6 +89,18 @@ func TestFailingStartAndWarmUpShowTheirMessage(t *testing.T) {
 	}
 }
 
+func TestUpListsRequestsAndRestartsAfterALateCrash(t *testing.T) {
+	t.Parallel()
+	w := withOwnTests(t, newWorkspace(t, currentUser()))
+	// The fault ends with its only request, before the node does.
+	const script = `curl -fsS -d 'drop_acks(request="SET key",count=1)' $CHAOS_URL/faults; redis-cli SET key 1
+		curl -fsS $CHAOS_URL/requests; redis-cli SHUTDOWN
+		while curl -fsS $CHAOS_URL/cluster | grep -q '"running":true'; do :; done
+		curl -sS -X DELETE $CHAOS_URL/faults/1; redis-cli PING`
+	r := w.run(t, currentUser(), upRedis("--", "sh", "-c", script)...)
+	wantPrinted(t, r, `"from_role":"command","to":0,"to_role":"db"`, `"name":"SET key"`, `"code":"crashed"`, `"down":[]`, "PONG")
+}
+
 // TestLocalhostKeepsTheKeepAliveOfItsClient waits for a response that only the probes of TCP can give up on.
 func TestLocalhostKeepsTheKeepAliveOfItsClient(t *testing.T) {
 	t.Parallel()

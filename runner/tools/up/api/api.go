@@ -24,6 +24,30 @@ type Node struct {
 	Log      string `json:"log"`
 }
 
+// Traffic lists the requests that the links of a cluster have carried.
+type Traffic struct {
+	Links []Link `json:"links"`
+}
+
+// Link leads from a caller to a node. The command follows the last node.
+type Link struct {
+	From     int       `json:"from"`
+	FromRole string    `json:"from_role"`
+	To       int       `json:"to"`
+	ToRole   string    `json:"to_role"`
+	Requests []Request `json:"requests"`
+	Limits   []string  `json:"limits,omitempty"` // why some have no names
+}
+
+// Request counts the requests with one name, at which a fault can aim.
+type Request struct {
+	Name        string `json:"name"`
+	Protocol    string `json:"protocol"`
+	Count       int    `json:"count"`
+	IsRead      bool   `json:"read"`
+	IsHandshake bool   `json:"handshake"` // only a new connection sends it
+}
+
 // Served is the output of chaosctl up --serve.
 type Served struct {
 	Env map[string]string `json:"env"` // the variables that a command would get

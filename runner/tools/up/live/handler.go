@@ -39,6 +39,7 @@ func Handler(ctx context.Context, s *Session, token string) http.Handler {
 		})
 	}
 	route("GET /cluster", func(*http.Request) (any, error) { return s.describe(ctx) })
+	route("GET /requests", func(*http.Request) (any, error) { return s.requests() })
 	route("POST /ready", func(r *http.Request) (any, error) { return serveReady(ctx, s, r) })
 	route("POST /reset", func(r *http.Request) (any, error) { return s.resetFor(ctx, clientOf(r)) })
 	route("POST /faults", func(r *http.Request) (any, error) { return serveStart(ctx, s, r) })
@@ -63,7 +64,8 @@ func Handler(ctx context.Context, s *Session, token string) http.Handler {
 }
 
 func unknownRoute() error {
-	return &api.Error{Code: api.NotFound, Message: "the routes are GET /cluster, POST /faults, DELETE /faults/ID, DELETE /faults, POST /ready and POST /reset"}
+	const routes = "GET /cluster, GET /requests, POST /faults, DELETE /faults/ID, DELETE /faults, POST /ready and POST /reset"
+	return &api.Error{Code: api.NotFound, Message: "the routes are " + routes}
 }
 
 func badRequest(format string, args ...any) error {
