@@ -34,15 +34,11 @@ func (t Task) trustVariables() ([]string, error) {
 	store := keyring.InFolder(root + trustFolder)
 	trust := keyring.Trust{
 		Authority: []byte(authority),
-		Read: func(path string) ([]byte, error) {
+		Resolve: func(path string) (string, error) {
 			if !filepath.IsAbs(path) {
 				path = filepath.Join(t.WorkingDir, path)
 			}
-			path, err := nodepath.InRoot(root, path)
-			if err != nil {
-				return nil, err
-			}
-			return os.ReadFile(path)
+			return nodepath.InRoot(root, path)
 		},
 		Store: func(name string, content []byte) (string, error) {
 			path, err := store(name, content)

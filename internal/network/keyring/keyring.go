@@ -5,7 +5,6 @@ package keyring
 import (
 	"fmt"
 	"maps"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -91,11 +90,11 @@ func (k *Keyring) Prepare(node int, cmd *exec.Cmd) error {
 		k.places[node] = each.AppendNew(slices.Clip(k.places[node]), path)
 	}
 	k.mu.Unlock()
-	trust := Trust{Authority: k.Authority(), Store: k.store, Read: func(path string) ([]byte, error) {
+	trust := Trust{Authority: k.Authority(), Store: k.store, Resolve: func(path string) (string, error) {
 		if !filepath.IsAbs(path) {
 			path = filepath.Join(cmd.Dir, path)
 		}
-		return os.ReadFile(path)
+		return path, nil
 	}}
 	added, err := trust.Variables(env)
 	if err != nil {
