@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
-	"text/template"
 
 	"chaosctl/describe/internal/compose"
 )
@@ -36,9 +35,8 @@ func (e Example) ComposeText(file string) (text string, err error) {
 		roles = append(roles, fmt.Sprintf("%s: {serves: %t, holds_data: %t%s} # %s; %s", s.Name, serving.includes(s), holding.includes(s), port,
 			serving.explain(s, "serves", "does not serve"), holding.explain(s, "holds the data", "holds no data")))
 	}
-	var out strings.Builder
-	err = template.Must(template.New("").Delims("[[", "]]").Parse(composeTemplate)).Execute(&out, map[string]any{
+	text, err = fillTemplate(composeTemplate, map[string]any{
 		"Name": p.Name, "File": e.File, "Compose": file, "Jobs": strings.Join(jobs, ", "), "Roles": roles,
 	})
-	return out.String(), cmp.Or(err, refused)
+	return text, cmp.Or(err, refused)
 }

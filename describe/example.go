@@ -51,22 +51,25 @@ func (e Example) Text() (string, error) {
 	case Client:
 		text = clientTemplate
 	}
-	t, err := template.New("").Delims("[[", "]]").Parse(text)
+	e.Command = strconv.Quote(e.Command)
+	text, err := fillTemplate(text, struct {
+		Example
+		ClientCommand string
+	}{e, e.clientCommand()})
 	if err != nil {
 		return "", err
 	}
-	e.Command = strconv.Quote(e.Command)
-	var out strings.Builder
-	if err := t.Execute(&out, struct {
-		Example
-		ClientCommand string
-	}{e, e.clientCommand()}); err != nil {
-		return "", err
-	}
-	if _, err := Parse(out.String(), "."); err != nil {
+	if _, err := Parse(text, "."); err != nil {
 		return "", fmt.Errorf("the definition would be invalid: %w", err)
 	}
-	return out.String(), nil
+	return text, nil
+}
+
+// fillTemplate uses other delimiters than the definition that it writes.
+func fillTemplate(text string, data any) (string, error) {
+	var out strings.Builder
+	err := template.Must(template.New("").Delims("[[", "]]").Parse(text)).Execute(&out, data)
+	return out.String(), err
 }
 
 // ClientProgram returns the path and the text of the program that a definition with the protocol Client names.

@@ -12,15 +12,11 @@ roles:
   [[.]]
 [[- end]]
 
-# 2. Say how a client stores something and finds it again. {{.Key}} is new each time. In place of a request, give a command.
-write: {request: "PUT /keys/{{.Key}}", body: "{{.Value}}"}
-read: {request: "GET /keys/{{.Key}}"}
-
-# Or say what clients do, and what must stay true:
-# operations:
-#   order: {request: "PUT /orders/{{.Key}}", body: '{"amount": {{random 1 9}}}', retries: 2}
-# invariants:
-#   orders_are_kept: {request: GET /orders, result: '. as $orders | all($acked[]; $orders[.key] != null)'}
+# 2. Say what a client does, and what must stay true. {{.Key}} is new each time. In place of a request, give a command.
+operations:
+  save: {request: "PUT /keys/{{.Key}}", body: "{{.Value}}"}
+invariants:
+  saves_are_kept: {each: save, request: "GET /keys/{{.Key}}"}
 
 # 3. Say what the service guarantees.
 guarantees:
