@@ -1,14 +1,14 @@
 # Provides the Debian packages and the tools that other targets need.
 
 # Versions of the tools that targets install into bin/tools.
-GOLANGCI_LINT_VERSION := v2.15.0
-GOVULNCHECK_VERSION   := v1.9.0
+GOLANGCI_LINT_VERSION := v2.16.0
+GOVULNCHECK_VERSION   := v1.11.0
 GOTESTSUM_VERSION     := v1.13.0
 NFPM_VERSION          := v2.48.0
-RUFF_VERSION          := 0.17.8
+RUFF_VERSION          := 0.17.9
 MYPY_VERSION          := 2.5.0
 ACTIONLINT_VERSION    := v1.7.12
-JSONSCHEMA_VERSION    := 0.39.0
+JSONSCHEMA_VERSION    := 0.40.0
 
 TOOLS         := bin/tools
 GOLANGCI_LINT := $(TOOLS)/golangci-lint-$(GOLANGCI_LINT_VERSION)/golangci-lint

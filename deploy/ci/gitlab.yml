@@ -1,7 +1,7 @@
 # Copy this file to .gitlab-ci.yml, or include it there, and add a nightly pipeline schedule. Set the first three variables, and replace
 # "make" by the command that builds your service. The sandbox needs a runner with privileged = true.
 .chaos:
-  image: golang:1.26
+  image: golang:1.27
   timeout: 1h
   variables:
     CHAOS_SYSTEM: service.yaml

@@ -82,7 +82,9 @@ type scope struct {
 // lookup keeps the $word in PASSWORD=pa$word if no variable has that name. Compose would drop it, but the dotenv libraries do not.
 func (s *scope) lookup(name string) (string, bool) {
 	line := regexp.MustCompile(`(?m)^[ \t]*(?:export[ \t]+)?` + regexp.QuoteMeta(name) + `[ \t]*[=:].*`).FindString(s.text)
-	isNamedIn := func(text string) bool { return strings.Contains(text, "$"+name) || strings.Contains(text, "${"+name+"}") }
+	isNamedIn := func(text string) bool {
+		return strings.Contains(text, "$"+name) || strings.Contains(text, "${"+name+"}")
+	}
 	if line != "" && !isNamedIn(line) && !strings.Contains(line, "${"+name+":") {
 		return "", false // the parser then asks the earlier lines
 	}
