@@ -1,6 +1,13 @@
 package cluster
 
-import "slices"
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"chaosctl/internal/stdlib/each"
+)
 
 // SuitePort is a port of a node that a test suite or another node may expect on localhost.
 type SuitePort struct {
@@ -34,4 +41,32 @@ func UnambiguousPorts(all []SuitePort) (kept []SuitePort) {
 		}
 	}
 	return kept
+}
+
+// Endpoint is a node as a test suite reaches it.
+type Endpoint struct {
+	Role, Host, Address string
+	Port                int // 0 for none
+}
+
+// EndpointVariables returns the variables that name the primary, and the first node of each role.
+func EndpointVariables(nodes []Endpoint, primary int) []string {
+	env := addressVariables("CHAOS", nodes[primary], nodes)
+	for i, n := range nodes {
+		if n.Role != "" && (i == 0 || nodes[i-1].Role != n.Role) {
+			name := regexp.MustCompile(`\W`).ReplaceAllString(strings.ToUpper(n.Role), "_")
+			env = append(env, addressVariables("CHAOS_"+name, n, nodes)...)
+		}
+	}
+	return env
+}
+
+func addressVariables(prefix string, n Endpoint, all []Endpoint) []string {
+	host := prefix + "_HOST=" + n.Host
+	if n.Port == 0 {
+		return []string{host}
+	}
+	peers := each.Filter(all, func(other Endpoint) bool { return other.Role == n.Role })
+	addresses := each.Map(peers, func(peer Endpoint) string { return peer.Address })
+	return []string{host, fmt.Sprint(prefix, "_PORT=", n.Port), prefix + "_ADDRESS=" + n.Address, prefix + "_NODES=" + strings.Join(addresses, ",")}
 }

@@ -78,6 +78,7 @@ type Definition struct {
 	namesFolder  bool              // a template uses .Folder, so containers see it
 
 	needsNoWorkload bool // as in Inputs
+	hasTestCommand  bool // see addTestCommand
 }
 
 // Node says how to start a node.

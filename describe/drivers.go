@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"os"
+	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
@@ -12,6 +14,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/describe/internal/request"
 	"chaosctl/internal/input/clip"
+	"chaosctl/internal/linux/userenv"
 	"chaosctl/metrics/history"
 )
 
@@ -49,6 +52,9 @@ type driverRunner struct{ *session }
 // Drivers implements application.DriverRunner.
 func (d driverRunner) Drivers() (all []history.Driver) {
 	for _, name := range slices.Sorted(maps.Keys(d.requests.drivers)) {
+		if d.isTestCommand(name) && d.requests.tests.isBeside {
+			continue
+		}
 		r := d.requests.drivers[name]
 		usesOneNode := r.Uses("Address", "Host") && r.Spec().At == "" && !r.Uses("Nodes", "Hosts", "Roles", "Peers", "PeerHosts")
 		all = append(all, history.Driver{Name: name, Always: r.when == always, Eventually: r.when == eventually, UsesOneNode: usesOneNode})
@@ -58,13 +64,33 @@ func (d driverRunner) Drivers() (all []history.Driver) {
 
 // RunDriver implements application.DriverRunner.
 func (d driverRunner) RunDriver(ctx context.Context, n cluster.NodeConfig, name string) history.DriverRun {
+	run := d.RunWhole(ctx, n, name)
+	run.Detail = clip.Tail(run.Detail, maxShownResponse) // test tools say last why they fail
+	return run
+}
+
+func (d driverRunner) isTestCommand(name string) bool {
+	return name == testsDriver && d.requests.tests != nil
+}
+
+// SweptDrivers implements application.DriverRunner.
+func (d driverRunner) SweptDrivers() []string { return d.requests.swept }
+
+// RunWhole implements application.DriverRunner.
+func (d driverRunner) RunWhole(ctx context.Context, n cluster.NodeConfig, name string) history.DriverRun {
 	r := d.requests.drivers[name].Request
+	call := request.Call{Variables: d.variables(n), Replace: func(cmd *exec.Cmd) {
+		cmd.Env = driverEnvironment()
+		if d.isTestCommand(name) {
+			cmd.Err = d.asTestCommand(cmd, n)
+		}
+	}}
 	began := time.Now()
-	got := d.ask(ctx, r, n)
+	got := d.do(ctx, r, call)
 	if got.IsOK() {
 		return history.DriverRun{Passed: true}
 	}
-	run := history.DriverRun{Detail: endOf(d.redactor.Text(got.Text))}
+	run := history.DriverRun{Detail: strings.TrimSpace(colorCode.ReplaceAllString(d.redactor.Text(got.Text), ""))}
 	isCommand := r.Spec().Command != ""
 	switch err := got.Result.Err; {
 	case got.Rejection != nil:
@@ -83,10 +109,13 @@ func (d driverRunner) RunDriver(ctx context.Context, n cluster.NodeConfig, name 
 	return run
 }
 
-var colorCode = regexp.MustCompile("\x1b\\[[0-9;]*[A-Za-z]")
+// labVariable matches the variables whose values from the host do not work in a lab.
+var labVariable = regexp.MustCompile(`^((?i:https?|all)_(?i:proxy)|PATH|TMPDIR)=`)
 
-// endOf returns the end of a driver's output. Test tools say last why they fail.
-func endOf(output string) string {
-	output = strings.TrimSpace(colorCode.ReplaceAllString(output, ""))
-	return clip.Tail(output, maxShownResponse)
+// driverEnvironment is that of the user, where the lab has passed it on.
+func driverEnvironment() []string {
+	user, _ := userenv.Load() // without it, the driver says what it lacks
+	return append(os.Environ(), slices.DeleteFunc(user.WithoutSecrets(), labVariable.MatchString)...)
 }
+
+var colorCode = regexp.MustCompile("\x1b\\[[0-9;]*[A-Za-z]")

@@ -99,7 +99,9 @@ func kindOf(d *Definition) system.Kind {
 	if c.Workload == "" && d.Operations != nil {
 		k.Defaults.Workload = application.Workload
 	}
-	k.Drivers = slices.Sorted(maps.Keys(d.Drivers))
+	k.Drivers = d.ownDrivers()
+	k.HasSweptDrivers = len(d.sweptDrivers()) > 0
+	k.HasTestCommand = d.hasTestCommand
 	if c.Workload == "" && d.hasOnlyDrivers() {
 		k.Defaults.Workload = history.Drivers
 	}

@@ -27,6 +27,7 @@ func ParseWith(text, folder string, in Inputs) (*Definition, error) {
 		return nil, err
 	}
 	if d.source = m.source; err == nil && loadCompose(d, m, in) { // otherwise a mistyped key would also be missing
+		addTestCommand(d, in.Set)
 		readEnvFiles(d, m, in.IsStored)
 		complete(d, m)
 	}

@@ -28,6 +28,8 @@ type requests struct {
 	operations map[string]operationRequests
 	invariants map[string]invariantRequest
 	drivers    map[string]driverRequest
+	swept      []string     // as in sweptDrivers
+	tests      *testCommand // may be nil
 
 	allOrNothing *allOrNothing // nil if the description lacks the key
 }
@@ -135,6 +137,8 @@ func compileRequests(d *Definition) *requests {
 		operations: map[string]operationRequests{},
 		invariants: map[string]invariantRequest{},
 		drivers:    map[string]driverRequest{},
+		swept:      d.sweptDrivers(),
+		tests:      testCommandOf(d),
 	}
 	for path, n := range sectionsOf(d) {
 		r.starts[path] = startRequests{

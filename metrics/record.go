@@ -87,6 +87,9 @@ type Record struct {
 	// UnexpectedResponses has the requests with successful responses that broke their expect.
 	UnexpectedResponses []history.ResponseCheck `json:"unexpected_responses,omitempty"`
 
+	// Suite is set if the cycle has run a test suite with faults at its calls.
+	Suite *history.Suite `json:"suite,omitempty"`
+
 	// Database is set if the cycle has compared the changes of operations with undisturbed ones.
 	Database *DatabaseComparison `json:"database,omitempty"`
 	Races    *RaceSummary        `json:"races,omitempty"`
@@ -213,6 +216,10 @@ func NewRecordWithoutHistograms(info history.CycleInfo, h *history.History, verd
 	r.Liveness = livenessOf(h)
 	r.WithoutFault = errorsWithoutFault(x)
 	r.Notes = append(limitsOf(x), listedRepeats(h)...)
+	if h.Suite != nil {
+		r.Suite = h.Suite
+		r.Notes = append(r.Notes, h.Suite.Notes...)
+	}
 	r.UnexpectedResponses = unexpectedResponses(h)
 	r.Database = databaseComparisonOf(h, info.Cycle)
 	r.Races = racesOf(h)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"sync/atomic"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"chaosctl/cluster/process/child"
 	"chaosctl/cluster/process/image"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/linux/userenv"
 	"chaosctl/internal/stdlib/gcpace"
 	"chaosctl/metrics"
 	"chaosctl/runner/cycle"
@@ -52,6 +54,9 @@ func (l ChildLauncher) Launch(ctx context.Context, s Shard, stop <-chan struct{}
 		o.Messages = s.sequel.messages
 	}
 	o.Marked = l.SharesHost
+	if s.plan != nil && (len(s.plan.Service.Drivers) > 0 || s.plan.Service.HasTestCommand) { // nil on a worker, whose environment is not the user's
+		o.Environment = userenv.Environment(os.Environ()).WithoutSecrets()
+	}
 	o.Images = image.Dirs(s.Campaign.Images)
 	o.DataDir = s.workDir()
 	running, err := child.Start(ctx, o, s)

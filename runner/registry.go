@@ -51,7 +51,7 @@ func (r Registry) FaultsFor(service system.Kind) []fault.Kind {
 		}
 	}
 	hasRaceName := slices.ContainsFunc(kinds, func(k fault.Kind) bool { return k.Spec.Name == race.Name })
-	if len(service.Operations) > 0 && service.Roles.AreDifferent() && !hasRaceName {
+	if (len(service.Operations) > 0 || service.HasSweptDrivers) && service.Roles.AreDifferent() && !hasRaceName {
 		kinds = append(kinds, race.Kind())
 	}
 	return fault.WithPorts(fault.WithRoles(kinds, service.Roles), service.NamedPorts)

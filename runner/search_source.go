@@ -20,6 +20,9 @@ type searchSource struct {
 	isElastic bool
 	isLocal   bool // its shards can get a sequel
 
+	calls          *search.CallSweep // nil unless it sweeps a suite
+	hasOnlyDrivers bool
+
 	generator  *search.Generator
 	isStored   map[int]bool // the later cycles that an earlier run of the campaign has finished
 	open       map[int]openCycle
@@ -41,8 +44,9 @@ func newSearchSource(p *Plan, numbers *numbering, limit *timeLimit, isLocal bool
 	settings := *p.Search
 	settings.Elastic = settings.Elastic && isLocal
 	workload, _ := p.Registry.workload(p.Workload) // the planning has found it
-	return &searchSource{
-		plan: p, numbers: numbers, limit: limit, isElastic: settings.Elastic, isLocal: isLocal,
+	s := &searchSource{
+		hasOnlyDrivers: workload.Family == history.Drivers,
+		plan:           p, numbers: numbers, limit: limit, isElastic: settings.Elastic, isLocal: isLocal,
 		isStored: map[int]bool{}, open: map[int]openCycle{},
 		generator: search.New(search.Config{
 			Settings: settings, Seed: uint64(p.Seed), For: p.For, Cycles: p.Cycles,
@@ -53,9 +57,16 @@ func newSearchSource(p *Plan, numbers *numbering, limit *timeLimit, isLocal bool
 			Kinds: p.Registry.Faults, Offers: p.Schedules,
 		}),
 	}
+	if settings.Calls != "" && settings.Replayed == nil {
+		s.calls = s.generator.Calls()
+	}
+	return s
 }
 
 func (s *searchSource) next() *try {
+	if t := s.nextOfCalls(); t != nil || s.hasOnlyCalls() || s.calls != nil && s.calls.IsRecording() {
+		return t
+	}
 	// Other clusters would fill the host before the first profile has added its targets.
 	isMeasuring := s.isElastic && len(s.open) > 0 && !s.hasRecord && !s.generator.HasUrgent()
 	if s.limit.isOver() || isMeasuring || s.owesSequel {
@@ -110,7 +121,8 @@ func (s *searchSource) takeBack(first, last int) {
 }
 
 func (s *searchSource) isSweeping() bool {
-	return s.generator.IsSweeping() && !s.limit.isOver() && s.number < s.plan.First+s.plan.Cycles
+	isSweeping := s.generator.IsSweeping() || s.calls != nil && s.calls.IsSweeping()
+	return isSweeping && !s.limit.isOver() && s.number < s.plan.First+s.plan.Cycles
 }
 
 // begin gives some cycles their numbers, and awaits their records.
@@ -194,12 +206,18 @@ func (s *searchSource) shardOf(schedules []string) Shard {
 // add gives a new record its targets. It also gets the records of an earlier run: those of a resumed campaign, and the late results of
 // its workers.
 func (s *searchSource) add(r *metrics.Record) {
+	if s.calls != nil && s.calls.Learn(r) {
+		return
+	}
 	if r.Profile != nil && r.Profile.Survey != nil && r.Profile.Survey.Baselines != nil {
 		s.baselines = r.Profile.Survey.Baselines
 		r.Profile.Survey.Baselines = nil
 	}
 	if r.Cycle >= s.number {
 		s.isStored[r.Cycle] = true
+	}
+	if r.Suite != nil { // a resumed campaign begins its sweep of calls again, because no recording is stored
+		return
 	}
 	c, isOpen := s.open[r.Cycle]
 	delete(s.open, r.Cycle)
@@ -218,7 +236,8 @@ func (s *searchSource) add(r *metrics.Record) {
 }
 
 func (s *searchSource) report(facts *metrics.CampaignInfo) {
-	if s.plan.Search.Replayed == nil {
+	s.reportCalls(facts)
+	if s.plan.Search.Replayed == nil && !s.hasOnlyCalls() {
 		facts.Offered = s.plan.Faults
 		facts.Without = s.plan.Search.Without
 		facts.Trusted = s.plan.Search.Trusted

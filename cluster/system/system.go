@@ -86,6 +86,8 @@ type Kind struct {
 	Known []KnownFailure
 	// Drivers names the commands that test a described application.
 	Drivers []string
+	// HasSweptDrivers is set if the search may give the calls of drivers faults, and HasTestCommand if one of them is the command after --.
+	HasSweptDrivers, HasTestCommand bool
 
 	// Binding says how a node listens, or why it cannot run without a sandbox. It may be nil if each node listens only at its address.
 	Binding func(node int) (Binding, error)
@@ -193,3 +195,9 @@ func (c Capability) Lack() string {
 	}
 	return "it lacks the capability " + string(c)
 }
+
+// The settings that give a described service the command after --.
+const (
+	TestCommand = "test_command" // its words, as a JSON list
+	TestFolder  = "test_folder"  // from that of the description
+)

@@ -19,6 +19,7 @@ clients saw. Without --fault or --schedule, the search chooses the faults. Witho
 
 EXAMPLES
    chaosctl run --system app.yaml
+   chaosctl run --system app.yaml -- pytest tests/api
    chaosctl run --system app.yaml --ui --for 1h
    chaosctl run --system app.yaml --fault all --cycles 20 --parallel 4
    chaosctl run --system app.yaml --fault 'partition(nodes=1,direction=in,for=2s)' --seed 5f3a
@@ -44,11 +45,16 @@ func runCommand(env Env) *cli.Command {
 		Usage:       "run a campaign: inject faults into a service and check its guarantees",
 		Description: runHelp,
 		Flags:       env.runFlags(),
+		Before:      env.onlyCommand,
 		Action: func(c *cli.Context) error {
 			if c.IsSet(flagResume) {
 				return env.resume(c)
 			}
-			plan, err := env.newPlan(c, request(c))
+			q, err := withTestCommand(c, request(c))
+			if err != nil {
+				return err
+			}
+			plan, err := env.newPlan(c, q)
 			if err != nil {
 				return err
 			}
@@ -59,6 +65,9 @@ func runCommand(env Env) *cli.Command {
 
 // resume runs the cycles of a stored campaign that have no record yet or were interrupted.
 func (env Env) resume(c *cli.Context) error {
+	if c.Args().Present() {
+		return usageError("a command cannot be used with --%s: a campaign continues with its own", flagResume)
+	}
 	for _, name := range c.LocalFlagNames() {
 		if !isWorkerFlag(name) && !slices.Contains([]string{flagResume, flagOutput, flagQuiet, "q", flagVerbose, flagKeep, flagMetricsTextfile, flagUI, flagYes, flagDryRun, flagPlugins, flagSet}, name) {
 			return usageError("--%s cannot be used with --%s: a campaign continues with its own settings", name, flagResume)

@@ -56,6 +56,9 @@ func EvaluateWith(checkers []Checker, h *history.History) (metrics.Verdict, []me
 	for _, d := range h.Drivers {
 		findings = append(findings, e.finish(judgeDriver(Shared(e.cycle, model.New), d)))
 	}
+	if h.Suite != nil {
+		findings = append(findings, e.finish(judgeSuite(h.Suite)))
+	}
 	blameUnrecognizedMisses(h, findings)
 	blameSingleNode(h, findings)
 	blameStop(h, findings)
@@ -123,7 +126,7 @@ func (e *evaluator) run(c Checker) metrics.Finding {
 	}
 	var f metrics.Finding
 	switch family := e.cycle.Expectations.WorkloadFamily(); {
-	case !c.judges(family):
+	case !c.judges(family) && (builtin < 0 || e.cycle.Suite == nil): // the calls of a suite are compared like operations
 		f = Inconclusive("the checker judges workloads of the family %q, not %q", c.Family, family)
 	case builtin >= 0 && c.Family == history.Rows && len(e.cycle.Unlisted) > 0:
 		f = NotTested("the lists of the nodes are incomplete")

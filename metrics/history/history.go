@@ -242,6 +242,8 @@ type History struct {
 	Database *Database `json:"database,omitempty"`
 	// Providers is set if an external role has accepted changes of operations.
 	Providers *Providers `json:"providers,omitempty"`
+	// Suite is set by the workload Calls.
+	Suite *Suite `json:"suite,omitempty"`
 }
 
 // HasRows reports whether the workload is of the family Rows.

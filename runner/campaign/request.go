@@ -21,6 +21,7 @@ import (
 	"chaosctl/runner"
 	"chaosctl/runner/catalog"
 	"chaosctl/runner/cycle"
+	"chaosctl/runner/search"
 )
 
 // Request holds the settings of a campaign, as the flags of chaosctl run do. Zero values select the defaults of the system, or else
@@ -378,7 +379,11 @@ func (q Request) schedules(ctx context.Context, r runner.Registry, c *runner.Cam
 	if q.isSearch(r) {
 		q.planSearch(r, c, service, place)
 		q.planTargets(ctx, r, *c, service, place)
-		return offers(ctx, r, *c, service, place)
+		texts, leftOut = offers(ctx, r, *c, service, place)
+		if c.Search.Calls == search.OnlyCalls { // it would not use those faults anyway
+			leftOut = nil
+		}
+		return texts, leftOut
 	}
 	if len(q.Faults) == 0 {
 		return r.Supported(ctx, r.Mix, c.Settings, service, place)

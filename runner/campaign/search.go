@@ -52,6 +52,7 @@ func (q Request) planSearch(r runner.Registry, c *runner.Campaign, service syste
 	if c.Search.Surveys {
 		c.Fitting = profile.Fitting{}
 	}
+	planCalls(c, service, place)
 	for _, role := range service.Roles {
 		if role.Trusted {
 			c.Search.Trusted = append(c.Search.Trusted, role.Name)
@@ -80,6 +81,19 @@ func (q Request) planSearch(r runner.Registry, c *runner.Campaign, service syste
 	}
 	if large := "large-values"; suits(large) {
 		c.Search.LargeWorkload = large
+	}
+}
+
+// planCalls lets the search sweep the calls of a suite. A search with very few cycles needs them for its other faults.
+func planCalls(c *runner.Campaign, service system.Kind, place lab.Kind) {
+	const leastCycles = 10
+	switch {
+	case !service.HasSweptDrivers || !place.Sandboxed || len(c.Hosts) > 0 || !service.Roles.AreDifferent():
+	case service.HasTestCommand && len(service.Drivers) == 0 && c.Workload == history.Drivers:
+		c.Search.Calls = search.OnlyCalls
+		c.ControlsLoss = false
+	case service.HasTestCommand || c.Cycles >= leastCycles:
+		c.Search.Calls = search.AlsoCalls
 	}
 }
 

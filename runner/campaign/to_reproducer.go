@@ -71,7 +71,7 @@ func describeSet(p *Plan, s *reproducer.System) {
 			s.Withheld = append(s.Withheld, name)
 		case isOnePath:
 			s.SetPaths[name] = relative
-		case hasHostPath(value):
+		case hasHostPath(value) && name != system.TestCommand: // its programs, such as /usr/bin/python3, are on most hosts
 			s.Withheld = append(s.Withheld, name)
 		default:
 			s.Set[name] = value

@@ -61,7 +61,8 @@ func Builtin() runner.Registry {
 	for _, w := range workload.All() {
 		r.Workloads = append(r.Workloads, w.Kind())
 	}
-	r.Workloads = append(r.Workloads, listappend.Kind(), queue.Kind(), operations.Kind(), operations.DriversKind(), watch.Kind(), lock.Kind())
+	r.Workloads = append(r.Workloads, listappend.Kind(), queue.Kind(), operations.Kind(), operations.DriversKind(), operations.CallsKind())
+	r.Workloads = append(r.Workloads, watch.Kind(), lock.Kind())
 	return r
 }
 

@@ -51,15 +51,10 @@ func (d *databaseObserver) open(bursts *clients.Bursts) {
 		return
 	}
 	isCompared, isGuaranteed, except := app.AllOrNothing()
-	d.sampler.Servers = app.SQLServers(d.nodes.configs())
+	d.sampler.Servers = d.serversOf(app)
 	isWanted := isGuaranteed || len(d.sampler.Servers) > 0
 	if !isCompared || !isWanted {
 		return
-	}
-	for i := range d.sampler.Servers {
-		d.sampler.Servers[i].Dial = func(ctx context.Context, _, address string) (net.Conn, error) {
-			return portguard.Dial(portguard.With(ctx, d.plan.Lab), &net.Dialer{}, address)
-		}
 	}
 	if !d.knowledge.IsLearned && d.plan.Baselines != nil {
 		_ = json.Unmarshal(d.plan.Baselines, d.knowledge) // without them, the cycle learns its own
@@ -74,6 +69,16 @@ func (d *databaseObserver) open(bursts *clients.Bursts) {
 	config.IsGuaranteed = isGuaranteed
 	config.Except = except
 	d.observer = &effects.Observer{Service: d, Config: config, Knowledge: d.knowledge, Cluster: d.cluster}
+}
+
+func (d *databaseObserver) serversOf(app describedApplication) []sqlstate.Server {
+	servers := app.SQLServers(d.nodes.configs())
+	for i := range servers {
+		servers[i].Dial = func(ctx context.Context, _, address string) (net.Conn, error) {
+			return portguard.Dial(portguard.With(ctx, d.plan.Lab), &net.Dialer{}, address)
+		}
+	}
+	return servers
 }
 
 func (d *databaseObserver) configOf(app application.Server) effects.Config {
@@ -92,7 +97,7 @@ func (d *databaseObserver) configOf(app application.Server) effects.Config {
 			config.Retried = append(config.Retried, o.Name)
 		}
 	}
-	config.HasWorkers = d.hasWorkers()
+	config.HasWorkers = d.hasWorkers(d.sampler.Servers)
 	invariants := d.invariants()
 	config.HasInvariants = len(invariants) > 0
 	config.AwaitsWork = slices.ContainsFunc(invariants, holdsEventually)
@@ -100,10 +105,10 @@ func (d *databaseObserver) configOf(app application.Server) effects.Config {
 }
 
 // hasWorkers reports whether a role may do work after a response.
-func (d *databaseObserver) hasWorkers() bool {
+func (d *databaseObserver) hasWorkers(databases []sqlstate.Server) bool {
 	for node := range d.plan.Settings.Nodes {
 		role := d.plan.System.Roles.Of(node)
-		isDatabase := slices.ContainsFunc(d.sampler.Servers, func(s sqlstate.Server) bool { return s.Node == node })
+		isDatabase := slices.ContainsFunc(databases, func(s sqlstate.Server) bool { return s.Node == node })
 		if !role.Serves && role.IsTested() && !isDatabase {
 			return true
 		}

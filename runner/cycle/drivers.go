@@ -34,7 +34,7 @@ type driverSet struct {
 
 func newDriverSet(s scope, duty *dutyTracker, past *pastCycles) *driverSet {
 	runner, _ := s.plan.Server.(application.DriverRunner)
-	if s.plan.Policy.SkipsDrivers {
+	if s.plan.Policy.SkipsDrivers || s.plan.runsSuite() {
 		runner = nil
 	}
 	return &driverSet{scope: s, duty: duty, past: past, runner: runner, stopRepeating: func() {}}

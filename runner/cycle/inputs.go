@@ -106,4 +106,5 @@ type Try struct {
 	LeftOpen []metrics.Signature
 
 	experiment *Experiment // adds its stages to those of the schedule; may be nil
+	suite      *suiteRun   // nil unless the workload is history.Calls
 }

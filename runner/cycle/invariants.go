@@ -64,6 +64,9 @@ type audit struct {
 
 func newAudit(s scope, load *loadDriver) *audit {
 	auditor, _ := s.plan.Server.(Auditor)
+	if s.plan.runsSuite() { // invariants may rely on the operations, and their requests would count as calls
+		auditor = nil
+	}
 	return &audit{scope: s, auditor: auditor, backlog: newWorkBacklog(s.plan, load)}
 }
 

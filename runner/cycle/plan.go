@@ -212,7 +212,7 @@ func (p *plan) expireLogins() {
 // logsRequests reports whether a proxy stands between different roles even if no fault needs one.
 func (p *plan) logsRequests() bool {
 	namesRequest := func(k metrics.KnownFailure) bool { return k.Request != "" }
-	return p.Policy.LogsRequests || p.Workload.Family == history.Applications || slices.ContainsFunc(p.Known, namesRequest)
+	return p.Policy.LogsRequests || p.runsSuite() || p.Workload.Family == history.Applications || slices.ContainsFunc(p.Known, namesRequest)
 }
 
 // hasUserCheckers reports whether a checker that is not built in judges the cycle.

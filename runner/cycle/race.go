@@ -115,21 +115,26 @@ func (r *raceRound) RequestsSince(since time.Duration) (all []race.Request) {
 
 // Hold implements race.Service.
 func (r *raceRound) Hold(at race.Request) (held <-chan struct{}, release func() *history.RequestHit) {
-	roles := r.plan.System.Roles
+	return r.requests.hold(at)
+}
+
+// hold keeps a request from its server until release is called, which returns nil if none has come.
+func (l *requestLog) hold(at race.Request) (held <-chan struct{}, release func() *history.RequestHit) {
+	roles := l.plan.System.Roles
 	rule := proxy.Rule{Links: map[proxy.Link]bool{}, Request: at.Name, Nth: at.Nth, Count: 1, Outcome: proxy.RequestRaced, Delay: longestHold}
 	for _, from := range roles.Members(at.From) {
 		for _, to := range roles.Members(at.To) {
 			rule.Links[proxy.Link{From: from, To: to}] = true
 		}
 	}
-	active := r.requests.proxy.Apply(rule)
+	active := l.proxy.Apply(rule)
 	return active.FirstHit(), func() *history.RequestHit {
 		limited, cancel := context.WithTimeout(context.Background(), longestHold)
 		defer cancel()
 		_ = active.Remove(limited) // it only waits for the delivery, whose failure the client sees
 		for _, hit := range active.Result().Hits {
 			return &history.RequestHit{
-				AtUS: hit.At.Sub(r.rec.started).Microseconds(), From: hit.From, To: hit.To, Name: at.Name, Outcome: string(hit.Outcome),
+				AtUS: hit.At.Sub(l.rec.started).Microseconds(), From: hit.From, To: hit.To, Name: at.Name, Outcome: string(hit.Outcome),
 				HeldMS: hit.Held.Milliseconds(),
 			}
 		}
@@ -155,7 +160,7 @@ func (r *raceRound) WaiveBroken(ctx context.Context) {
 
 // linger lets a worker do what no invariant waits for, such as a second mail.
 func (r *raceRound) linger(ctx context.Context) {
-	if r.database.hasWorkers() && len(r.database.invariants()) > 0 {
+	if r.database.hasWorkers(r.database.sampler.Servers) && len(r.database.invariants()) > 0 {
 		wait.Sleep(ctx, timerTime)
 	}
 }

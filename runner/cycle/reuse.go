@@ -11,6 +11,7 @@ import (
 	"chaosctl/runner/effects"
 	"chaosctl/runner/event"
 	"chaosctl/runner/liveness"
+	"chaosctl/runner/suite"
 )
 
 // deployment is the state that lasts as long as a cluster. With Series.Reuse, that is several cycles. Each part of a cycle gets only
@@ -51,6 +52,7 @@ type pastCycles struct {
 	read              readCalibration
 	behaviours        behaviour.Known
 	effects           effects.Knowledge
+	recordings        []suite.Recording
 	served            map[string]liveness.Known // by workload and number of nodes
 	usual             map[string]liveness.Usual // the same
 

@@ -58,6 +58,9 @@ func (r Result) Problem() string {
 // count as final, and a resumed campaign would keep it.
 func (r *Runner) Run(ctx context.Context, number, firstAttempt int) Result {
 	firstAttempt = r.firstAttempt(number, firstAttempt)
+	if r.runsSuite() {
+		return r.runSuite(ctx, runID{number: number, attempt: firstAttempt})
+	}
 	attempt := firstAttempt
 	starvedRepeats := 0
 	var seen *profile.Profile

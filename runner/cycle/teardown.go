@@ -102,7 +102,7 @@ func (c *cycle) tearDown(ctx context.Context, steps *cleanupStack) {
 // isReusable reports whether the cycle has left its cluster as the next one needs it: complete, in agreement, and without a node
 // that may still exit because of an error of its disk.
 func (c *cycle) isReusable() bool {
-	if c.plan.Reuse < 2 || !c.nodes.wasReady || c.rec.hasProblem() || len(metrics.LastingRefusals(&c.rec.history)) > 0 {
+	if c.plan.Reuse < 2 || c.plan.runsSuite() || !c.nodes.wasReady || c.rec.hasProblem() || len(metrics.LastingRefusals(&c.rec.history)) > 0 {
 		return false
 	}
 	if slices.ContainsFunc(c.plan.Schedule.Faults(), injection.IsUpgrade) { // the next cycle needs the first program again

@@ -28,6 +28,8 @@ type Settings struct {
 	OtherWorkloads []string `json:"other_workloads,omitempty"` // those of the system, which get cycles of their own
 	LargeWorkload  string   `json:"large_workload,omitempty"`  // with large values; empty if the workload is fixed
 
+	Calls string `json:"calls,omitempty"` // OnlyCalls or AlsoCalls if it sweeps the calls of drivers
+
 	Tuning string `json:"tuning,omitempty"` // see ParseTuning
 
 	Tactics     []string `json:"tactics,omitempty"`      // those of TacticOffers that the campaign supports
@@ -39,6 +41,9 @@ type Settings struct {
 }
 
 const (
+	// OnlyCalls and AlsoCalls say whether other cycles follow the sweep of a suite.
+	OnlyCalls = "only"
+	AlsoCalls = "also"
 	// LargeCluster is the smallest size with two different majorities.
 	LargeCluster = 5
 	// MaxCycles is the length of the longest-lived clusters.

@@ -2,6 +2,7 @@ package sandboxlab
 
 import (
 	"context"
+	"net"
 	"slices"
 
 	"chaosctl/cluster"
@@ -41,4 +42,11 @@ func (l sandboxLab) openLocalhosts(server cluster.Server, nodes int) error {
 		}
 	}
 	return nil
+}
+
+// InterceptClients implements suite.Interceptor.
+func (l sandboxLab) InterceptClients(
+	ctx context.Context, nodes []int, handle func(*net.TCPConn, func(context.Context) (*net.TCPConn, error)),
+) (stop func(context.Context) error, _ error) {
+	return l.network.InterceptClients(ctx, nodes, handle)
 }

@@ -46,6 +46,8 @@ type Options struct {
 	Temporary []string
 	// Files are inherited from descriptor 3 on. The child must keep them from its own commands.
 	Files []*os.File
+	// Environment is what userenv.Load returns in a Sandboxed or Marked child. It may be nil.
+	Environment userenv.Environment
 }
 
 // Child is a running task.
@@ -78,6 +80,13 @@ func Start(ctx context.Context, o Options, task any) (*Child, error) {
 	}
 	if c.stdout, err = cmd.StdoutPipe(); err != nil {
 		return nil, err
+	}
+	if o.Environment != nil && (o.Sandboxed || o.Marked) {
+		file, err := o.Environment.Attach(cmd)
+		if err != nil {
+			return nil, err
+		}
+		defer file.Close()
 	}
 	switch {
 	case o.Sandboxed:

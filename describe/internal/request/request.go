@@ -190,6 +190,7 @@ type Call struct {
 	Timeout   time.Duration   // replaces the default of the place, unless it is 0
 	Sent      func()          // may be nil
 	Run       cluster.RunFunc // runs commands in places that are OnNode
+	Replace   func(*exec.Cmd) // changes a command before it runs; may be nil
 	Cookies   *Jar            // may be nil
 	// OmitsCookies sends none. The jar still gets those of the response, so that they can be redacted.
 	OmitsCookies bool
@@ -269,6 +270,9 @@ func (r *Request) runCommand(ctx context.Context, t Transport, c Call, limit int
 		build = t.NodeCommand
 	}
 	cmd := build(r.spec.Command, c.Variables)
+	if c.Replace != nil {
+		c.Replace(cmd)
+	}
 	words := slices.Clone(cmd.Args) // a lab may wrap the command
 	switch {
 	case r.rules.OnNode:

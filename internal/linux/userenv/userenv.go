@@ -114,12 +114,21 @@ func Start(cmd *exec.Cmd) error {
 	if err != nil {
 		return err
 	}
-	file, err := memfile.New(wholeLabel, strings.Join(e, "\x00"))
+	file, err := e.Attach(cmd)
 	if err != nil {
-		return fmt.Errorf("pass on the environment of the user: %w", err)
+		return err
 	}
 	defer file.Close()
+	return cmd.Start()
+}
+
+// Attach makes Load return the environment in a child process, which must call Protect. Close the file after its start.
+func (e Environment) Attach(cmd *exec.Cmd) (*os.File, error) {
+	file, err := memfile.New(wholeLabel, strings.Join(e, "\x00"))
+	if err != nil {
+		return nil, fmt.Errorf("pass on the environment of the user: %w", err)
+	}
 	cmd.ExtraFiles = append(cmd.ExtraFiles, file)
 	cmd.Env = append(cmd.Env, fmt.Sprint(descriptorVariable, "=", unix.Stderr+len(cmd.ExtraFiles)))
-	return cmd.Start()
+	return file, nil
 }

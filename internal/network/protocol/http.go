@@ -294,3 +294,9 @@ func (m *httpMessage) noteHeader(line []byte) bool {
 	}
 	return true
 }
+
+// Route returns the name of an HTTP request, and whether it only reads.
+func Route(method, target string) (name string, isRead bool) {
+	r := httpRequest(method, target)
+	return shorten(r.Name), r.IsRead
+}

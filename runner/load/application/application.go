@@ -52,6 +52,10 @@ type DriverRunner interface {
 	Drivers() []history.Driver
 	// RunDriver runs one driver against a node. The caller adds the node and the times.
 	RunDriver(ctx context.Context, n cluster.NodeConfig, driver string) history.DriverRun
+	// SweptDrivers returns the names of those whose calls may get faults.
+	SweptDrivers() []string
+	// RunWhole is RunDriver with all the output that it has kept, in which the names of failed tests may stand.
+	RunWhole(ctx context.Context, n cluster.NodeConfig, driver string) history.DriverRun
 }
 
 type stepObserverKey struct{}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"embed"
 	"errors"
-	"fmt"
 	"net"
 	"os"
 	"path/filepath"
@@ -35,16 +34,10 @@ func writeClients(dir, executable string) error {
 
 // clusterVariables describes the cluster. Those of the description come last, and so win.
 func clusterVariables(c api.Cluster, url string, described []string) []string {
-	env := []string{api.URLVariable + "=" + url}
-	primary := c.Nodes[*cmp.Or(c.Primary, new(0))]
-	env = append(env, addressVariables("CHAOS", primary, c.Nodes)...)
-	for i, n := range c.Nodes {
-		if i == 0 || c.Nodes[i-1].Role != n.Role {
-			name := regexp.MustCompile(`\W`).ReplaceAllString(strings.ToUpper(n.Role), "_")
-			env = append(env, addressVariables("CHAOS_"+name, n, c.Nodes)...)
-		}
-	}
-	return append(env, described...)
+	endpoints := each.Map(c.Nodes, func(n api.Node) cluster.Endpoint {
+		return cluster.Endpoint{Role: n.Role, Host: n.Host, Address: n.Address, Port: n.Port}
+	})
+	return slices.Concat([]string{api.URLVariable + "=" + url}, cluster.EndpointVariables(endpoints, *cmp.Or(c.Primary, new(0))), described)
 }
 
 // defaultServerVariables lead the clients of a database to the cluster unless they name a server. The tests of --serve have no guard.
@@ -95,12 +88,3 @@ func list(name, separator string, elements ...string) string {
 }
 
 // addressVariables describes a node, and all nodes of its role.
-func addressVariables(prefix string, n api.Node, all []api.Node) []string {
-	host := prefix + "_HOST=" + n.Host
-	if n.Port == 0 {
-		return []string{host}
-	}
-	peers := slices.DeleteFunc(slices.Clone(all), func(other api.Node) bool { return other.Role != n.Role })
-	addresses := each.Map(peers, func(peer api.Node) string { return peer.Address })
-	return []string{host, fmt.Sprint(prefix, "_PORT=", n.Port), prefix + "_ADDRESS=" + n.Address, prefix + "_NODES=" + strings.Join(addresses, ",")}
-}

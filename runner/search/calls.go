@@ -1,0 +1,346 @@
+package search
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"chaosctl/faults/fault"
+	"chaosctl/internal/stdlib/each"
+	"chaosctl/metrics"
+	"chaosctl/metrics/history"
+	"chaosctl/metrics/profile"
+	"chaosctl/runner/cycle"
+	"chaosctl/runner/schedule"
+	"chaosctl/runner/suite"
+)
+
+const (
+	// changesPerRun is the least number of faults at changes that a route gets in one run. Those that leave no trace share a call.
+	changesPerRun = 8
+	// maxRunFaults bounds a schedule.
+	maxRunFaults = 400
+	// sdkAttempts outlasts the retries that the SDKs of providers make by themselves.
+	sdkAttempts = 3
+)
+
+// callTry is a round of the sweep, at a call of a suite.
+type callTry struct {
+	text, route, request string
+	isRead               bool
+	rank                 int
+	misses               int    // runs in which it has waited for its request in vain
+	suspicion            string // the route and the difference, once it needs a proof
+}
+
+// CallSweep writes the cycles that sweep the calls of a suite. Each is one run on a new cluster.
+//
+// Suppose that a run has carried 30 faults, and a test has failed. Two calls have left damage, and one has sent a request twice. Each of
+// those three gets a run of its own, which waits for repairs and knows whose fault a failed test is. The other 27 run together once more,
+// later. If their tests still fail, they are halved until one is left.
+type CallSweep struct {
+	service    *service
+	begun      int // recordings
+	recordings []suite.Recording
+	encoded    json.RawMessage
+	requests   []profile.Request
+	problem    string
+
+	calls    map[string]int // by route
+	waiting  []*callTry
+	races    []*callTry
+	suspects []*callTry
+	groups   [][]*callTry
+	open     map[int][]*callTry // by the number of the cycle
+
+	isBegun   map[string]bool // by suspicion: a proof has begun
+	hasFailed map[string]bool // it has failed the campaign
+	undecided int
+}
+
+// Calls returns the sweep of the calls.
+func (g *Generator) Calls() *CallSweep {
+	return &CallSweep{
+		service: g.service, calls: map[string]int{}, open: map[int][]*callTry{}, isBegun: map[string]bool{}, hasFailed: map[string]bool{},
+	}
+}
+
+// Next returns the cycle with a number, and the recordings for it. With onlyProofs, it begins no further screening.
+func (s *CallSweep) Next(number int, onlyProofs bool) (_ Cycle, recordings json.RawMessage, ok bool) {
+	options := schedule.Options{Workload: history.Calls, Burst: 1}.String()
+	if s.begun < suite.Recordings && s.problem == "" {
+		s.begun++
+		s.open[number] = nil
+		return Cycle{Schedule: formatRound(nil) + " " + options, Observes: profile.Operations}, nil, true
+	}
+	tries := s.take(&s.suspects, 1, s.isFresh)
+	if len(tries) == 0 && !onlyProofs {
+		tries = s.nextScreening()
+	}
+	if len(tries) == 0 {
+		return Cycle{}, nil, false
+	}
+	s.isBegun[tries[0].suspicion] = true
+	s.open[number] = tries
+	rounds := each.Map(tries, func(t *callTry) string { return t.text })
+	return Cycle{Schedule: strings.Join(rounds, " then at once ") + " " + options}, s.encoded, true
+}
+
+func (s *CallSweep) isFresh(t *callTry) bool { return !s.isBegun[t.suspicion] }
+
+func (s *CallSweep) nextScreening() []*callTry {
+	changes := map[string]int{}
+	hasRoom := func(t *callTry) bool {
+		if !t.isRead {
+			changes[t.route]++
+		}
+		return t.isRead || changes[t.route] <= max(changesPerRun, s.calls[t.route])
+	}
+	if tries := s.take(&s.waiting, maxRunFaults, hasRoom); len(tries) > 0 {
+		return tries
+	}
+	if tries := s.take(&s.races, maxRunFaults, func(*callTry) bool { return true }); len(tries) > 0 {
+		return tries
+	}
+	if len(s.groups) > 0 {
+		group := s.groups[0]
+		s.groups = s.groups[1:]
+		return group
+	}
+	isAwaited := map[string]bool{}
+	for _, tries := range s.open {
+		for _, t := range tries {
+			isAwaited[t.suspicion] = true
+		}
+	}
+	return s.take(&s.suspects, 1, func(t *callTry) bool { return !s.hasFailed[t.suspicion] && !isAwaited[t.suspicion] })
+}
+
+// take removes the first tries that are wanted from a list.
+func (*CallSweep) take(list *[]*callTry, most int, isWanted func(*callTry) bool) (taken []*callTry) {
+	*list = slices.DeleteFunc(*list, func(t *callTry) bool {
+		if len(taken) == most || !isWanted(t) {
+			return false
+		}
+		taken = append(taken, t)
+		return true
+	})
+	return taken
+}
+
+// Learn takes the record of one of its cycles, and removes the recording from it. It reports false for any other record.
+func (s *CallSweep) Learn(r *metrics.Record) bool {
+	tries, isOpen := s.open[r.Cycle]
+	delete(s.open, r.Cycle)
+	switch {
+	case !isOpen:
+	case tries == nil:
+		s.addRecording(r)
+	case r.Suite == nil:
+		s.undecided += each.Count(tries, func(t *callTry) bool { return t.suspicion != "" })
+	default:
+		r.Targets.Tried = s.targetsOf(s.addRun(*r, tries))
+	}
+	return isOpen
+}
+
+func (s *CallSweep) addRecording(r *metrics.Record) {
+	var recording suite.Recording
+	if r.Profile == nil || r.Profile.Survey == nil || json.Unmarshal(r.Profile.Survey.Baselines, &recording) != nil {
+		s.problem = "the tests have not run to their end"
+		return
+	}
+	r.Profile.Survey.Baselines = nil
+	if len(recording.Calls) == 0 {
+		s.problem = "the tests have made no HTTP call to the application"
+		return
+	}
+	for _, request := range r.Profile.Requests {
+		if !slices.ContainsFunc(s.requests, func(known profile.Request) bool { return known.String() == request.String() }) {
+			s.requests = append(s.requests, request)
+		}
+	}
+	s.recordings = append(s.recordings, recording)
+	if len(s.recordings) == suite.Recordings {
+		s.encoded, _ = json.Marshal(s.recordings) // they have come as JSON
+		s.addTries(suite.Learn(s.recordings, false).Routes())
+		r.Targets.Seen = s.targetsOf(s.waiting)
+	}
+}
+
+func (*CallSweep) targetsOf(tries []*callTry) []string {
+	return each.Unique(each.Map(tries, func(t *callTry) string { return profile.RequestPrefix + t.request + ": in " + t.route }))
+}
+
+// addTries takes the main outcomes of the sweep. A read gets only one. An error of the server comes first, because it is the most likely
+// to leave no trace, and a lost response last, because it often ends its test.
+func (s *CallSweep) addTries(routes []suite.Route) {
+	seen := profile.Profile{Requests: s.requests, Survey: &profile.Survey{}}
+	for _, route := range routes {
+		seen.Survey.Operations = append(seen.Survey.Operations, route.Operation)
+		s.calls[route.Name] = route.Calls
+		for _, t := range s.service.tacticsFor(fault.OnPair) {
+			if route.MayRace {
+				m := s.newMove()
+				m.putAlone(route.Name, t.variants[0])
+				s.races = append(s.races, &callTry{text: formatRound(m.entries), route: route.Name})
+			}
+		}
+	}
+	all := (&sweep{service: s.service}).list(&seen)
+	all = slices.DeleteFunc(all, func(t sweepTry) bool { return t.outcome.isMinor || t.outcome.fault().Param("response") == "half" })
+	slices.SortStableFunc(all, func(a, b sweepTry) int {
+		return cmp.Or(a.outcome.traces()-b.outcome.traces(), a.place.rank-b.place.rank, a.nth-b.nth, a.position-b.position)
+	})
+	hasTry := map[sweepAim]bool{}
+	for _, t := range all {
+		aim := sweepAim{operation: t.operation.Name, request: t.place.String()}
+		if t.place.IsRead && hasTry[aim] {
+			continue
+		}
+		hasTry[aim] = true
+		s.waiting = append(s.waiting, &callTry{text: s.write(t), route: aim.operation, request: aim.request, isRead: t.place.IsRead, rank: len(s.waiting)})
+	}
+	if len(s.waiting) == 0 {
+		s.problem = "no call of the tests has caused a request from one role to another"
+	}
+}
+
+func (o cheapOutcome) fault() fault.Fault { return o.tactic.variants[o.variant] }
+
+// traces orders the outcomes by how much their request may have changed.
+func (o cheapOutcome) traces() int {
+	switch f := o.fault(); {
+	case f.Param("response") != "", f.Param("delivered") == "true":
+		return 2
+	case o.tactic.target == fault.OnRequest:
+		return 1
+	}
+	return 0
+}
+
+func (s *CallSweep) newMove() *move {
+	return &move{chain: &chain{service: s.service}, target: &target{}, size: s.service.Nodes}
+}
+
+func (s *CallSweep) write(t sweepTry) string {
+	m := s.newMove()
+	t.write(m)
+	callers := s.service.cluster.members(t.place.From)
+	if t.outcome.tactic.target == fault.OnHTTPRequest && s.service.Roles.Of(callers[0]).Serves { // a worker would use up the attempts of its job
+		m.entries[0].Fault = m.with(m.entries[0].Fault, params{"count": sdkAttempts})
+	}
+	return formatRound(m.entries)
+}
+
+// addRun sorts the tries of a run, and returns those that have hit a request.
+func (s *CallSweep) addRun(r metrics.Record, tries []*callTry) (hit []*callTry) {
+	results := map[*callTry]history.CallTry{}
+	var rest []*callTry
+	for position, t := range tries {
+		window := cycle.WindowID(r.Cycle, position)
+		if slices.Contains(r.Suite.Missed, window) {
+			t.misses++
+		}
+		if i := slices.IndexFunc(r.Suite.Tries, func(result history.CallTry) bool { return result.Window == window }); i >= 0 {
+			results[t] = r.Suite.Tries[i]
+			hit = append(hit, t)
+		} else if t.misses < maxMisses && len(r.Suite.Tries)+len(r.Suite.Missed) > 0 {
+			rest = append(rest, t)
+		}
+	}
+	s.putBack(rest)
+	isNewFailure := r.Verdict == metrics.Fail && !metrics.HasOnlyKnownFailures(r)
+	if len(tries) == 1 {
+		s.hasFailed[tries[0].suspicion] = s.hasFailed[tries[0].suspicion] || isNewFailure
+		if r.Verdict != metrics.Fail && results[tries[0]].Result.IsBad() && !results[tries[0]].IsRefuted {
+			s.undecided++
+		}
+	} else {
+		s.addScreening(hit, results, r)
+	}
+	if r.Verdict == metrics.Fail && len(hit) > 0 && isNewFailure { // the other outcomes at its request would mostly repeat that
+		last := r.Suite.Tries[len(r.Suite.Tries)-1]
+		guilty := hit[slices.IndexFunc(hit, func(t *callTry) bool { return results[t] == last })]
+		s.waiting = slices.DeleteFunc(s.waiting, func(t *callTry) bool { return t.route == guilty.route && t.request == guilty.request })
+	}
+	return each.Filter(hit, func(t *callTry) bool { return t.request != "" })
+}
+
+func (s *CallSweep) putBack(tries []*callTry) {
+	for _, t := range tries {
+		switch {
+		case t.suspicion != "":
+			s.suspects = append(s.suspects, t)
+		case t.request == "":
+			s.races = append(s.races, t)
+		default:
+			s.waiting = append(s.waiting, t)
+		}
+	}
+	slices.SortStableFunc(s.waiting, func(a, b *callTry) int { return a.rank - b.rank })
+}
+
+// addScreening finds the suspects of a run with several faults. If a crash has ended it, the last fault is guilty, and no test has judged
+// the others.
+func (s *CallSweep) addScreening(hit []*callTry, results map[*callTry]history.CallTry, r metrics.Record) {
+	const fewDeviants = 2
+	having := func(wanted ...history.CallResult) []*callTry {
+		return each.Filter(hit, func(t *callTry) bool {
+			isGuilty := r.Verdict == metrics.Fail && results[t] == r.Suite.Tries[len(r.Suite.Tries)-1]
+			return slices.Contains(wanted, results[t].Result) && !isGuilty
+		})
+	}
+	suspects := having(history.CallDamaged, history.CallRefused, history.CallRaced)
+	deviants := having(history.CallDeviant)
+	unjudged := having(history.CallClean)
+	isExplained := len(deviants)+len(unjudged) < len(hit)
+	switch {
+	case !r.Suite.Suspected && r.Verdict != metrics.Fail:
+	case isExplained && len(deviants) > fewDeviants: // one run clears them all if their tests pass
+		s.groups = slices.Insert(s.groups, 0, deviants)
+		s.addGroups(unjudged)
+	case isExplained || len(deviants) > 0:
+		suspects = append(suspects, deviants...)
+		s.addGroups(unjudged)
+	default:
+		s.addGroups(unjudged[:len(unjudged)/2], unjudged[len(unjudged)/2:])
+	}
+	for _, t := range suspects {
+		t.suspicion = t.route + ": " + results[t].Difference
+	}
+	s.suspects = append(s.suspects, suspects...)
+}
+
+func (s *CallSweep) addGroups(groups ...[]*callTry) {
+	s.groups = append(s.groups, each.Filter(groups, func(g []*callTry) bool { return len(g) > 0 })...)
+}
+
+// IsRecording reports whether it awaits a run without faults.
+func (s *CallSweep) IsRecording() bool {
+	return s.problem == "" && len(s.recordings) < suite.Recordings
+}
+
+// NeedsNewData reports whether the drivers pass only once on a cluster, so that no other cycle can use them.
+func (s *CallSweep) NeedsNewData() bool {
+	return slices.ContainsFunc(s.recordings, func(r suite.Recording) bool { return r.NeedsNewData })
+}
+
+// IsSweeping reports whether a first try or a proof is left.
+func (s *CallSweep) IsSweeping() bool {
+	return s.IsRecording() || len(s.open)+len(s.waiting)+len(s.races) > 0 || slices.ContainsFunc(s.suspects, s.isFresh)
+}
+
+// Problem says why it has tried nothing, or returns "".
+func (s *CallSweep) Problem() string {
+	if s.IsRecording() {
+		return "the time has ended before the first fault: raise --for"
+	}
+	return s.problem
+}
+
+// Undecided counts the differences that may be failures, and have not had their proof.
+func (s *CallSweep) Undecided() int {
+	return s.undecided + len(each.Unique(each.Map(each.Filter(s.suspects, s.isFresh), func(t *callTry) string { return t.suspicion })))
+}
