@@ -7,8 +7,10 @@ import (
 	"flag"
 	"math"
 	"os"
+	"regexp"
 	"testing"
 
+	"github.com/HdrHistogram/hdrhistogram-go"
 	"github.com/google/go-cmp/cmp"
 	"go.uber.org/goleak"
 )
@@ -29,9 +31,25 @@ func golden(t *testing.T, file string, got []byte) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff(string(want), string(got)); diff != "" {
+	if diff := cmp.Diff(recompressHistograms(t, string(want)), string(got)); diff != "" {
 		t.Errorf("%s (-want +got):\n%s", file, diff)
 	}
+}
+
+// recompressHistograms encodes the histograms of a text again, because the bytes of deflate differ between releases of Go.
+func recompressHistograms(t *testing.T, text string) string {
+	t.Helper()
+	return regexp.MustCompile(`HISTF[A-Za-z0-9+/=]+`).ReplaceAllStringFunc(text, func(stored string) string {
+		histogram, err := hdrhistogram.DecodePacked([]byte(stored))
+		if err != nil {
+			t.Fatal(err)
+		}
+		encoded, err := histogram.Encode()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return string(encoded)
+	})
 }
 
 func diff(t *testing.T, want, got any) {

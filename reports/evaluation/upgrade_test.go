@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/HdrHistogram/hdrhistogram-go"
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
@@ -35,6 +36,16 @@ func must(t *testing.T, err error) {
 	}
 }
 
+// equateHistograms compares the counts of histograms, because the bytes of deflate differ between releases of Go.
+func equateHistograms() cmp.Option {
+	isHistogram := func(p cmp.Path) bool { return p.Last().String() == ".HDR" }
+	return cmp.FilterPath(isHistogram, cmp.Comparer(func(a, b string) bool {
+		first, firstErr := hdrhistogram.Decode([]byte(a))
+		second, secondErr := hdrhistogram.Decode([]byte(b))
+		return a == b || firstErr == nil && secondErr == nil && first.Equals(second)
+	}))
+}
+
 // TestOldCampaignsOpenWhole also compares each stored record with the one that its history gives. The two are converted separately.
 func TestOldCampaignsOpenWhole(t *testing.T) {
 	t.Parallel()
@@ -51,7 +62,7 @@ func TestOldCampaignsOpenWhole(t *testing.T) {
 		}
 		run, err := reports.ReadRun(dir)
 		must(t, err)
-		if diff := cmp.Diff(evaluated, run.Records, cmpopts.EquateEmpty(),
+		if diff := cmp.Diff(evaluated, run.Records, cmpopts.EquateEmpty(), equateHistograms(),
 			cmpopts.IgnoreFields(metrics.Record{}, "Findings", "ConvergeMS", "ReconnectMS"),           // they are measured differently now
 			cmpopts.IgnoreFields(metrics.Record{}, "WritesByNode", "Guarantees", "Excuses", "Outage"), // the release had no such fields
 			cmpopts.IgnoreFields(metrics.Record{}, "Symptoms"),                                        // Failures derives them
