@@ -2,6 +2,7 @@ package transfer
 
 import (
 	"errors"
+	"io"
 	"strings"
 	"testing"
 
@@ -88,6 +89,16 @@ func TestMalformedExport(t *testing.T) {
 	for text, want := range cases {
 		if _, _, err := readAll(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", text, err, want)
+		}
+	}
+}
+
+func TestTruncatedExport(t *testing.T) {
+	t.Parallel()
+	whole := `{ "memories": [ ` + memoryJSON("i", "i") + ` , ` + memoryJSON("i", "i") + ` ] , "links": [] }`
+	for length := range len(whole) {
+		if _, _, err := readAll(whole[:length]); !errors.Is(err, io.ErrUnexpectedEOF) {
+			t.Errorf("%s: got %v, want %v", whole[:length], err, io.ErrUnexpectedEOF)
 		}
 	}
 }
