@@ -25,7 +25,7 @@ type Survey struct {
 	LagMS int64 `json:"lag_ms,omitempty"`
 	// Deferred are the requests that follow some operation within a second, although no invariant waits for them.
 	Deferred []CausedRequest `json:"deferred,omitempty"`
-	// Pairs are the steps that may race. Contended has the operations that got errors with two clients, and none with one.
+	// Pairs are the steps that may race. Contended has the operations whose errors with two clients may come from a race.
 	Pairs     []history.Pair `json:"pairs,omitempty"`
 	Contended []string       `json:"contended,omitempty"`
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"math/rand/v2"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -150,17 +151,26 @@ func TestRateLimitOfEachUserPasses(t *testing.T) {
 func TestSurveyLowersTheLoadOnlyForOverload(t *testing.T) {
 	const most = 32
 	fails := dice(1)
+	var hasFailed atomic.Bool
+	failsFirstWithTwo := func(running int64) bool {
+		if hasFailed.Load() {
+			return fails(0.1)
+		}
+		return running > 1 && hasFailed.CompareAndSwap(false, true)
+	}
 	for name, test := range map[string]struct {
 		status  int
 		selects func(running int64) bool
 		want    int
+		isLead  bool
 	}{
-		"a race":           {500, func(running int64) bool { return running > 1 }, most},
-		"a flaky service":  {503, func(int64) bool { return fails(0.1) }, most},
-		"one slot":         {503, func(running int64) bool { return running > 1 }, 1},
-		"it sheds load":    {503, func(running int64) bool { return running > 5 }, 4},
-		"a pool of ten":    {500, func(running int64) bool { return running > 10 }, 8},
-		"nothing is wrong": {500, func(int64) bool { return false }, most},
+		"a race":                 {500, func(running int64) bool { return running > 1 }, most, true},
+		"a flaky service":        {503, func(int64) bool { return fails(0.1) }, most, false},
+		"flaky with two clients": {503, failsFirstWithTwo, most, false},
+		"one slot":               {503, func(running int64) bool { return running > 1 }, 2, true},
+		"it sheds load":          {503, func(running int64) bool { return running > 5 }, 4, false},
+		"a pool of ten":          {500, func(running int64) bool { return running > 10 }, 8, false},
+		"nothing is wrong":       {500, func(int64) bool { return false }, most, false},
 	} {
 		simulate(t, "none with(burst=1)", func(t *testing.T, f *fixture) {
 			var running atomic.Int64
@@ -172,8 +182,12 @@ func TestSurveyLowersTheLoadOnlyForOverload(t *testing.T) {
 				time.Sleep(10 * time.Millisecond)
 				return map[bool]int{true: test.status}[isSelected]
 			}}
-			if got := f.run().Record.Profile.Survey.Clients; got != test.want {
-				t.Errorf("%s: got %d clients, want %d", name, got, test.want)
+			survey := f.run().Record.Profile.Survey
+			if survey.Clients != test.want {
+				t.Errorf("%s: got %d clients, want %d", name, survey.Clients, test.want)
+			}
+			if isLead := slices.Contains(survey.Contended, "order"); isLead != test.isLead {
+				t.Errorf("%s: got the leads %q, want one: %v", name, survey.Contended, test.isLead)
 			}
 		})
 	}

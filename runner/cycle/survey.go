@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"chaosctl/internal/stdlib/each"
 	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/profile"
@@ -134,7 +133,7 @@ func (s *surveyor) capacity(ctx context.Context, latency time.Duration) int {
 		if len(unserved) == 0 && longest-latency > maxQueueing { // the new clients have had to log in
 			longest, unserved = s.sendTogether(ctx, more, "")
 		}
-		if served == 1 && s.noteLeads(unserved) { // a deadlock is slow too
+		if served == 1 && s.noteLeads(ctx, unserved) { // a deadlock is slow too
 			if !slices.ContainsFunc(unserved, isDefect) { // it may still be overload, which more clients would only add to
 				return more
 			}
@@ -147,11 +146,15 @@ func (s *surveyor) capacity(ctx context.Context, latency time.Duration) int {
 }
 
 // noteLeads takes the operations of two clients that were not served. It reports whether one got an error, which may come from a race.
-func (s *surveyor) noteLeads(unserved []history.Operation) bool {
+// A sign of overload counts only if one client never gets it, because it ends the doubling: a flaky service must keep its load.
+func (s *surveyor) noteLeads(ctx context.Context, unserved []history.Operation) bool {
 	survey := &s.profile.survey
 	for _, op := range unserved {
-		if op.Code != 0 {
-			survey.Contended = each.AppendNew(survey.Contended, op.ID)
+		if op.Code == 0 || slices.Contains(survey.Contended, op.ID) {
+			continue
+		}
+		if isDefect(op) || s.isOverloaded(ctx, 1, []history.Operation{op}) {
+			survey.Contended = append(survey.Contended, op.ID)
 		}
 	}
 	return len(survey.Contended) > 0
