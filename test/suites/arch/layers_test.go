@@ -115,7 +115,7 @@ func mechanisms() packages {
 // engine is the part of runner that gets all built-ins from a registry.
 func engine() packages {
 	return inRunner(".", "action", "assertions", "clients", "crashplan", "cycle", "effects", "fleet", "injection", "leases", "liveness",
-		"profiler", "providers", "repeat", "reproducer", "schedule", "search")
+		"profiler", "providers", "race", "repeat", "reproducer", "schedule", "search", "suite")
 }
 
 func inRunner(names ...string) (set packages) {
