@@ -37,9 +37,6 @@ func parse(path, text string, lookup dotenv.LookupFn) (map[string]string, error)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, withoutValue(err))
 	}
-	if _, hasNoName := values[""]; hasNoName {
-		return nil, fmt.Errorf("%s: a variable has no name: write NAME=VALUE", path)
-	}
 	return values, nil
 }
 
@@ -51,6 +48,9 @@ func withoutValue(err error) error {
 	quotesLine := regexp.MustCompile(`^line \d+: (unterminated quoted value|unexpected character .*? in variable name|key cannot contain a space)`)
 	if cause := quotesLine.FindString(err.Error()); cause != "" {
 		return fmt.Errorf(`%s: write NAME=VALUE or NAME="VALUE"`, cause)
+	}
+	if line, hasNoName := strings.CutSuffix(err.Error(), ": key cannot be empty"); hasNoName {
+		return fmt.Errorf("%s: a variable has no name: write NAME=VALUE", line)
 	}
 	return err
 }

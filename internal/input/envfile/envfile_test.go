@@ -40,7 +40,7 @@ func TestErrorsQuoteNoValue(t *testing.T) {
 	t.Setenv("OF_THE_SHELL", "swordfish")
 	for text, cause := range map[string]string{
 		"A=1\nKEY=\"swordfish": "unterminated", "KEY!=swordfish": "line 1: unexpected character", "KEY=swordfish${": "invalid ${",
-		"=swordfish": "no name", "KEY=${OF_THE_SHELL}": "$OF_THE_SHELL of your environment",
+		"=swordfish": "line 1: a variable has no name", "KEY=${OF_THE_SHELL}": "$OF_THE_SHELL of your environment",
 	} {
 		_, err := envfile.Entries(write(t, text))
 		if err == nil || strings.Contains(err.Error(), "swordfish") || !strings.Contains(err.Error(), cause) {
