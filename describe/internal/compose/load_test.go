@@ -171,7 +171,7 @@ func TestRefusals(t *testing.T) {
 		{"networks: {other: {aliases: [db]}}", "db also names db in another network"},
 		{"depends_on: [bd]", `unknown service "bd": did you mean db?`},
 		{"depends_on: [a]", "part of a cycle"},
-		{"depends_on: [1]", "wrong type"},
+		{"depends_on: [1]", "services.a.depends_on: invalid type int"},
 		{"extends: a", "compose.yaml: Circular reference: a in compose.yaml extends a"},
 		{"env_file: none.env", "none.env"},
 		{"user: ${NOT_SET_HERE:?name one}", "NOT_SET_HERE is missing a value: name one"},
