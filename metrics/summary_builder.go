@@ -73,6 +73,7 @@ type SummaryBuilder struct {
 	repeats    repeatCounter
 
 	hasDiskFaults bool
+	brokenTests   string // as in history.Suite
 }
 
 // Add adds the record of a cycle.
@@ -100,6 +101,9 @@ func (b *SummaryBuilder) Add(r Record) {
 	b.repeats.add(r)
 	b.hasDiskFaults = b.hasDiskFaults || hasDiskFault(r)
 	b.assertions.add(r.Assertions)
+	if r.Suite != nil && r.Suite.Broken != "" {
+		b.brokenTests = r.Suite.Broken
+	}
 }
 
 // Summary returns the summary of all records so far. The verdict of a fault is the worst of its cycles, and that
@@ -129,6 +133,10 @@ func (b *SummaryBuilder) Summary(facts CampaignInfo) Summary {
 	if facts.Stopped != "" {
 		verdicts = append(verdicts, Inconclusive)
 		s.Reasons = append(s.Reasons, "the campaign ended early: "+facts.Stopped)
+	}
+	if b.brokenTests != "" {
+		verdicts = append(verdicts, Inconclusive)
+		s.Reasons = append(s.Reasons, b.brokenTests)
 	}
 	if facts.SeededLoss != nil && !facts.SeededLoss.Reported {
 		verdicts = append(verdicts, Inconclusive)

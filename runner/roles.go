@@ -60,7 +60,8 @@ func checkOptions(s schedule.Schedule, service system.Kind) error {
 	}
 	for _, round := range s.Rounds {
 		name := round.Operation()
-		if name != "" && name != schedule.AnyOperation && !slices.Contains(service.Operations, name) {
+		isRoute := service.HasSweptDrivers && strings.Contains(name, " /") // only a run of the tests shows their routes
+		if name != "" && name != schedule.AnyOperation && !isRoute && !slices.Contains(service.Operations, name) {
 			known := append(slices.Clone(service.Operations), schedule.AnyOperation)
 			return fmt.Errorf("on operation %q: %s has no such operation; choose one of %s", name, service.Name, strings.Join(known, ", "))
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"chaosctl/internal/input/clip"
 	"chaosctl/metrics"
@@ -38,8 +39,8 @@ func suiteFinding(s *history.Suite) metrics.Finding {
 		return failedTest(*s.Failed, s.Tries)
 	case s.Problem != "":
 		return Inconclusive("%s", clip.Line(s.Problem, maxDefinition))
-	case s.Broken != "":
-		return Inconclusive("%s", clip.Line(s.Broken, maxDefinition))
+	case s.Broken != "": // the summary names them once, and does not pass
+		return NotTested("some tests fail without faults too")
 	case slices.ContainsFunc(s.Tries, func(try history.CallTry) bool { return try.Result.IsBad() }), s.Suspected:
 		return NotTested("a fault needs a run of its own")
 	}
@@ -54,7 +55,10 @@ func failedTest(test history.FailedTest, tries []history.CallTry) metrics.Findin
 	if last.Retry != 0 {
 		reason += ", and its retry " + describeStatus(last.Retry)
 	}
-	return named(Fail(nil, "%s", reason), "A test fails after a fault in "+route, metrics.Signature("test fails: "+route))
+	const longestQuote = 80
+	name := cmp.Or(test.Name[strings.LastIndex(test.Name, "::")+1:], "the tests")
+	title := fmt.Sprintf("%s breaks %s (%s)", route, clip.Line(strings.TrimPrefix(name, ":"), longestQuote), clip.Line(test.Assertion, longestQuote))
+	return named(Fail(nil, "%s", reason), title, metrics.Signature("test fails: "+route))
 }
 
 func describeStatus(status int) string {

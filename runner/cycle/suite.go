@@ -5,8 +5,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 
 	"chaosctl/cluster/sqlstate"
+	"chaosctl/faults/fault"
 	"chaosctl/internal/input/secret"
 	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/history"
@@ -48,7 +50,19 @@ func (c *cycle) runSuite(ctx context.Context) error {
 		s.finishRecording(ctx, &result)
 	}
 	s.record(&result)
-	return nil
+	return s.addMissed(ctx, result.Tries)
+}
+
+// addMissed records the faults that have hit nothing. A screening run leaves them to the next one, and needs only one window.
+func (s *suiteStage) addMissed(ctx context.Context, tries []history.CallTry) (err error) {
+	for _, f := range s.faults {
+		hasHit := slices.ContainsFunc(tries, func(t history.CallTry) bool { return t.Window == s.plan.windowID(f) })
+		if !hasHit && (!s.plan.screens() || s.countWindows() == 0) {
+			reason := fmt.Sprintf("no call of %q has caused its request", s.plan.Schedule.Rounds[f.position].Operation())
+			err = errors.Join(err, s.windows.addMissed(ctx, f, &fault.NoTargetError{Fault: f.Spec.Name, Reason: reason}))
+		}
+	}
+	return err
 }
 
 func (s *suiteStage) configure() (suite.Config, error) {
@@ -74,9 +88,20 @@ func (s *suiteStage) configure() (suite.Config, error) {
 		}
 		f := &s.chain.faults.faultsOf(i)[0]
 		s.faults = append(s.faults, f)
-		config.Tries = append(config.Tries, &suite.Try{Position: i, Window: s.plan.windowID(f), Route: round.Operation(), Request: f.Param("request"), IsRace: isRace})
+		config.Tries = append(config.Tries, &suite.Try{
+			Position: i, Window: s.plan.windowID(f), Route: round.Operation(), IsRace: isRace,
+			Request: f.Param("request"), From: s.roleIn(f, "node"), To: s.roleIn(f, "peers"),
+		})
 	}
 	return config, nil
+}
+
+// roleIn returns the role that a parameter names, or "".
+func (s *suiteStage) roleIn(f *scheduledFault, param string) string {
+	if slices.ContainsFunc(s.plan.System.Roles, func(r history.Role) bool { return r.Name == f.Param(param) }) && f.Param("direction") != "in" {
+		return f.Param(param)
+	}
+	return ""
 }
 
 func (s *suiteStage) runDrivers(ctx context.Context) (tests suite.Tests) {
@@ -94,11 +119,12 @@ func (s *suiteStage) finishRecording(ctx context.Context, result *suite.Result) 
 	}
 	s.profile.survey.Baselines, _ = json.Marshal(result.Recording) // without it, the search says that the tests have not run
 	switch {
-	case !s.plan.System.HasTestCommand && s.plan.Policy.EndsEarly: // the other cycles judge the drivers
+	case !s.plan.System.HasTestCommand && s.plan.Policy.EndsEarly: // the other cycles judge the drivers, without the delays of the gate
 		result.Notes = each.Without(append(result.Notes, result.Broken), []string{""})
 		result.Broken = ""
 	case result.Calls == 0 && result.Broken != "":
 		result.Problem = "the command has failed before its first HTTP call to the application: " + result.Tests.Describe("").Assertion
+		result.Broken = ""
 	case result.Calls == 0:
 		result.Problem = "the command has made no call over plain HTTP to a role that serves. Point the tests at $CHAOS_ADDRESS, or at localhost " +
 			"with the role's port. Tests that call the application in their own process, as with Django's TestCase, need chaosctl up and the fixture chaos"

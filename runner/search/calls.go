@@ -342,5 +342,9 @@ func (s *CallSweep) Problem() string {
 
 // Undecided counts the differences that may be failures, and have not had their proof.
 func (s *CallSweep) Undecided() int {
-	return s.undecided + len(each.Unique(each.Map(each.Filter(s.suspects, s.isFresh), func(t *callTry) string { return t.suspicion })))
+	left := each.Filter(s.suspects, s.isFresh)
+	for _, tries := range s.open { // the end of the search has cut them off
+		left = append(left, each.Filter(tries, func(t *callTry) bool { return t.suspicion != "" && !s.hasFailed[t.suspicion] })...)
+	}
+	return s.undecided + len(each.Unique(each.Map(left, func(t *callTry) string { return t.suspicion })))
 }

@@ -78,16 +78,16 @@ func (t *Tests) Describe(name string) history.FailedTest {
 
 // describeBroken says which tests fail without faults, or returns "".
 func describeBroken(t Tests) string {
-	const most = 5
+	const most, longest = 8, 1000
 	switch {
 	case len(t.Failed) == 0:
 		return ""
 	case slices.Contains(t.Failed, unnamed):
-		return "the tests fail without faults too, so only statuses and rows were judged: " + t.Describe(unnamed).Assertion
+		return "the tests fail without faults too, so only statuses and rows were judged: " + clip.Line(t.Describe(unnamed).Assertion, longest)
 	}
 	names := t.Failed
 	if len(names) > most {
 		names = append(slices.Clone(names[:most]), "...")
 	}
-	return "these tests fail without faults too, so they judge nothing: " + strings.Join(names, ", ")
+	return clip.Line("these tests fail without faults too, so they judge nothing: "+strings.Join(names, ", "), longest)
 }

@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -31,6 +32,7 @@ type Try struct {
 	Window   string // its ID
 	Route    string
 	Request  string // a pattern
+	From, To string // roles; empty for any
 	IsRace   bool
 
 	misses int
@@ -41,8 +43,11 @@ func (t *Try) isOver() bool { return t.hasHit || t.misses >= maxMisses }
 
 // aim returns the request of a variant that a try would hit.
 func (t *Try) aim(v *variant) (_ request, isFound bool) {
+	isIt := func(q request) bool {
+		return cmp.Or(t.From, q.From) == q.From && cmp.Or(t.To, q.To) == q.To && protocol.Matches(t.Request, q.Name)
+	}
 	for _, c := range v.calls {
-		if i := slices.IndexFunc(c.Requests, func(q request) bool { return protocol.Matches(t.Request, q.Name) }); i >= 0 {
+		if i := slices.IndexFunc(c.Requests, isIt); i >= 0 {
 			return c.Requests[i], true
 		}
 	}
