@@ -160,7 +160,7 @@ func TestFilesAsEditorsSaveThem(t *testing.T) {
 func TestMistakesInKnownHostsNameTheFile(t *testing.T) {
 	dir := t.TempDir()
 	for file, want := range map[string]string{
-		write(t, dir+"/short", "\ndb ssh-ed25519\n"): dir + "/short:2",
+		write(t, dir+"/short", "\ndb ssh-ed25519\n"): dir + "/short: no valid entries, line 2",
 		write(t, dir+"/mixed", "# a\nd\x00b\x00"):    dir + "/mixed: line 2: the byte 0x00",
 		write(t, dir+"/latin", "# Andr\xe9"):         dir + "/latin: line 1: the byte 0xE9",
 		"/dev/zero":                                  "/dev/zero: the file has more than the limit of 16777216 bytes",

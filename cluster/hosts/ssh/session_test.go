@@ -81,7 +81,7 @@ func TestLogins(t *testing.T) {
 		"revoked by a file":    {config: "RevokedHostKeys DIR/revoked", want: "is revoked by DIR/revoked", builtin: refused},
 		"marked as revoked":    {known: "marked", want: "revoked"},
 		"certificate, banner":  {host: "a:2222", known: "authority", want: onA, builtin: "host key"},
-		"cut line":             {known: "cut", want: onA, builtin: "DIR/cut:1"},
+		"cut line":             {known: "cut", want: onA},
 		"unknown key":          {config: "StrictHostKeyChecking no", known: "empty", want: "is unknown: verify it, and add it to DIR/empty"},
 		"changed key":          {known: "other key", want: "differs from the one in DIR/other key:1"},
 		"files from an editor": {config: "\ufeffPort 22\r", key: "odd key", known: "odd known", want: onA},
