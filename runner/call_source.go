@@ -26,9 +26,13 @@ func (s *searchSource) nextOfCalls() *try {
 	return &try{Shard: shard}
 }
 
-// hasOnlyCalls reports whether the service has no load for other cycles.
+// hasOnlyCalls reports whether the service has no load for other cycles, or those would test nothing.
 func (s *searchSource) hasOnlyCalls() bool {
-	return s.calls != nil && (s.plan.Search.Calls == search.OnlyCalls || s.hasOnlyDrivers && s.calls.NeedsNewData())
+	if s.calls == nil {
+		return false
+	}
+	isMistake := s.plan.Service.HasTestCommand && s.calls.LacksCalls()
+	return s.plan.Search.Calls == search.OnlyCalls || isMistake || s.hasOnlyDrivers && s.calls.NeedsNewData()
 }
 
 // reportCalls keeps a campaign from passing if it has tried nothing, or has seen a difference that it has not judged.

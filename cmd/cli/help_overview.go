@@ -30,6 +30,7 @@ const runOverview = `run a campaign: inject faults into a service and check its 
 
 EXAMPLES
    chaosctl run --system my-service.yaml --for 2m --fail-fast
+   chaosctl run --system my-service.yaml -- pytest   # sweep your API tests
    chaosctl run --system my-service.yaml --fault 'partition(for=2s)' --cycles 5
    chaosctl run --fault kill_primary_mid_write --cycles 50   # on ai-memory
 

@@ -146,6 +146,9 @@ func newPlan(ctx context.Context, base runner.Registry, q Request, discover disc
 	if c.Faults, err = applyWithout(c, r.FaultsFor(service), q.Without, takesWithout); err != nil {
 		return nil, err
 	}
+	if c.Search != nil && c.Search.Calls == "" && service.HasTestCommand {
+		p.Warnings = append(p.Warnings, errors.New("only a local sandbox can sweep the calls of the command, so it runs as an ordinary driver"))
+	}
 	if c.Search != nil && len(q.Without) > 0 && !hasFault(r.FaultsFor(service), c.Faults) {
 		return nil, errNothingToSearch()
 	}

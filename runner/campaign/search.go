@@ -88,11 +88,11 @@ func (q Request) planSearch(r runner.Registry, c *runner.Campaign, service syste
 func planCalls(c *runner.Campaign, service system.Kind, place lab.Kind) {
 	const leastCycles = 10
 	switch {
-	case !service.HasSweptDrivers || !place.Sandboxed || len(c.Hosts) > 0 || !service.Roles.AreDifferent():
-	case service.HasTestCommand && len(service.Drivers) == 0 && c.Workload == history.Drivers:
+	case !service.HasSweptDrivers || !place.Sandboxed || len(c.Hosts) > 0:
+	case service.HasTestCommand && service.Roles.AreDifferent() && len(service.Drivers) == 0 && c.Workload == history.Drivers:
 		c.Search.Calls = search.OnlyCalls
 		c.ControlsLoss = false
-	case service.HasTestCommand || c.Cycles >= leastCycles:
+	case service.HasTestCommand || service.Roles.AreDifferent() && c.Cycles >= leastCycles: // one role has no requests, but a command must make calls
 		c.Search.Calls = search.AlsoCalls
 	}
 }

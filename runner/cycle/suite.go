@@ -114,7 +114,8 @@ func (s *suiteStage) runDrivers(ctx context.Context) (tests suite.Tests) {
 
 // finishRecording hands the recording to the search. If other cycles follow, it finds out whether those can repeat the drivers.
 func (s *suiteStage) finishRecording(ctx context.Context, result *suite.Result) {
-	if len(s.plan.Schedule.Faults()) == 0 && !s.plan.System.HasTestCommand && result.Calls > 0 && len(result.Tests.Failed) == 0 {
+	areRepeated := !s.plan.System.HasTestCommand || !s.plan.System.Roles.AreDifferent()
+	if len(s.plan.Schedule.Faults()) == 0 && areRepeated && result.Calls > 0 && len(result.Tests.Failed) == 0 {
 		result.Recording.NeedsNewData = len(s.runDrivers(ctx).Failed) > 0
 	}
 	s.profile.survey.Baselines, _ = json.Marshal(result.Recording) // without it, the search says that the tests have not run

@@ -23,6 +23,8 @@ const (
 	maxRunFaults = 400
 	// sdkAttempts outlasts the retries that the SDKs of providers make by themselves.
 	sdkAttempts = 3
+
+	noCalls = "the tests have made no HTTP call to the application"
 )
 
 // callTry is a round of the sweep, at a call of a suite.
@@ -153,7 +155,7 @@ func (s *CallSweep) addRecording(r *metrics.Record) {
 	}
 	r.Profile.Survey.Baselines = nil
 	if len(recording.Calls) == 0 {
-		s.problem = "the tests have made no HTTP call to the application"
+		s.problem = noCalls
 		return
 	}
 	for _, request := range r.Profile.Requests {
@@ -326,6 +328,9 @@ func (s *CallSweep) IsRecording() bool {
 func (s *CallSweep) NeedsNewData() bool {
 	return slices.ContainsFunc(s.recordings, func(r suite.Recording) bool { return r.NeedsNewData })
 }
+
+// LacksCalls reports whether a recording is empty.
+func (s *CallSweep) LacksCalls() bool { return s.problem == noCalls }
 
 // IsSweeping reports whether a first try or a proof is left.
 func (s *CallSweep) IsSweeping() bool {

@@ -29,7 +29,7 @@ func suiteWorkspace(t *testing.T) (dir string, run func(status int, args []strin
 func TestSearchSweepsTheCallsOfASuite(t *testing.T) {
 	t.Parallel()
 	dir, run := suiteWorkspace(t)
-	search := strings.Fields("run --system app.yaml --id a --parallel 1 --fail-fast --set bug=two_commits -- /usr/bin/python3 -m unittest api")
+	search := strings.Fields("run --system app.yaml --id a --parallel 1 --max-recovery 2s --fail-fast --set bug=two_commits -- /usr/bin/python3 -m unittest api")
 	run(1, search, "PUT /users/* is half done", "INSERT INTO profiles", "test_never_passes")
 	files, _ := filepath.Glob(filepath.Join(dir, "runs/a/reproducers/*.yaml"))
 	if len(files) != 1 {
