@@ -21,7 +21,6 @@ import (
 	"chaosctl/runner"
 	"chaosctl/runner/catalog"
 	"chaosctl/runner/cycle"
-	"chaosctl/runner/search"
 )
 
 // Request holds the settings of a campaign, as the flags of chaosctl run do. Zero values select the defaults of the system, or else
@@ -363,45 +362,4 @@ func (q Request) WithPrefix(prefix string) (Request, error) {
 	seed, err := q.seed()
 	q.Seed, q.ID = seed.String(), or(q, "id", q.ID, freeID(q.Out, prefix, seed))
 	return q, err
-}
-
-// schedules returns the texts of the faults, and why some of the search, of the mix or of AllFaults are left out.
-func (q Request) schedules(ctx context.Context, r runner.Registry, c *runner.Campaign) (texts []string, leftOut error) {
-	service, _ := r.System(c.System) // Resolve has found it
-	place, err := r.Lab(c.Lab)
-	if err != nil {
-		return q.Faults, nil //nolint:nilerr // the plan reports it
-	}
-	stated, _ := guarantee.Parse(q.Guarantees) // Resolve has checked them
-	if rejoins, isStated := stated.Get(guarantee.Rejoins); isStated {
-		service.Unconfirmed = slices.DeleteFunc(slices.Clone(service.Unconfirmed), func(c system.Capability) bool { return c == system.RejoinsAfterDataLoss })
-		if !rejoins {
-			service.Unconfirmed = append(service.Unconfirmed, system.RejoinsAfterDataLoss)
-		}
-	}
-	if q.isSearch(r) {
-		q.planSearch(r, c, service, place)
-		q.planTargets(ctx, r, *c, service, place)
-		texts, leftOut = offers(ctx, r, *c, service, place)
-		if c.Search.Calls == search.OnlyCalls { // it would not use those faults anyway
-			leftOut = nil
-		}
-		return texts, leftOut
-	}
-	if len(q.Faults) == 0 {
-		return r.Supported(ctx, r.Mix, c.Settings, service, place)
-	}
-	for _, text := range q.Faults {
-		if text != AllFaults {
-			texts = append(texts, text)
-			continue
-		}
-		var all []string
-		for _, k := range r.Faults {
-			all = append(all, k.Spec.Name)
-		}
-		all, leftOut = r.Supported(ctx, all, c.Settings, service, place)
-		texts = append(texts, all...)
-	}
-	return texts, leftOut
 }

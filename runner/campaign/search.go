@@ -9,6 +9,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
+	"chaosctl/cluster/system/guarantee"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/input/faultexpr"
 	"chaosctl/metrics/history"
@@ -21,6 +22,47 @@ import (
 	"chaosctl/runner/tools/crashpoints"
 	"chaosctl/runner/tools/crashpoints/crashnode"
 )
+
+// schedules returns the texts of the faults, and why some of the search, of the mix or of AllFaults are left out.
+func (q Request) schedules(ctx context.Context, r runner.Registry, c *runner.Campaign) (texts []string, leftOut error) {
+	service, _ := r.System(c.System) // Resolve has found it
+	place, err := r.Lab(c.Lab)
+	if err != nil {
+		return q.Faults, nil //nolint:nilerr // the plan reports it
+	}
+	stated, _ := guarantee.Parse(q.Guarantees) // Resolve has checked them
+	if rejoins, isStated := stated.Get(guarantee.Rejoins); isStated {
+		service.Unconfirmed = slices.DeleteFunc(slices.Clone(service.Unconfirmed), func(c system.Capability) bool { return c == system.RejoinsAfterDataLoss })
+		if !rejoins {
+			service.Unconfirmed = append(service.Unconfirmed, system.RejoinsAfterDataLoss)
+		}
+	}
+	if q.isSearch(r) {
+		q.planSearch(r, c, service, place)
+		q.planTargets(ctx, r, *c, service, place)
+		texts, leftOut = offers(ctx, r, *c, service, place)
+		if c.Search.Calls == search.OnlyCalls { // it would not use those faults anyway
+			leftOut = nil
+		}
+		return texts, leftOut
+	}
+	if len(q.Faults) == 0 {
+		return r.Supported(ctx, r.Mix, c.Settings, service, place)
+	}
+	for _, text := range q.Faults {
+		if text != AllFaults {
+			texts = append(texts, text)
+			continue
+		}
+		var all []string
+		for _, k := range r.Faults {
+			all = append(all, k.Spec.Name)
+		}
+		all, leftOut = r.Supported(ctx, all, c.Settings, service, place)
+		texts = append(texts, all...)
+	}
+	return texts, leftOut
+}
 
 // isSearch reports whether neither the request nor the program has chosen schedules.
 func (q Request) isSearch(r runner.Registry) bool {

@@ -76,6 +76,8 @@ type call struct {
 	raw     []byte
 	dial    dialFunc
 	client  *capture
+	// wasTooSlow is set if the client has given up during the first attempt. The waits of the gate have then not caused that.
+	wasTooSlow bool
 }
 
 // response is that to one attempt.

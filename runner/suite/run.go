@@ -63,6 +63,7 @@ type Run struct {
 	turn chan struct{} // has a value while a call runs; it guards the fields below
 
 	calls    int
+	names    names
 	recorder recorder
 	next     int  // in Known.order
 	isAstray bool // a call of that order was left out or added
@@ -70,7 +71,8 @@ type Run struct {
 	effects  []history.Effect
 	notes    []string
 	// isVoid is set once the tests may fail because of the gate.
-	isVoid atomic.Bool
+	isVoid  atomic.Bool
+	waiting atomic.Int32 // calls that wait for their turn
 }
 
 // Result is what a run has shown.
@@ -86,7 +88,7 @@ type Result struct {
 
 // Sweep runs some commands while their calls to some nodes pass the gate.
 func Sweep(ctx context.Context, c Config, lab Interceptor, nodes []int, commands func(context.Context) Tests) (Result, error) {
-	r := &Run{Config: c, turn: make(chan struct{}, 1)}
+	r := &Run{Config: c, turn: make(chan struct{}, 1), names: names{}}
 	r.ctx, r.end = context.WithCancel(ctx)
 	defer r.end()
 	stop, err := lab.InterceptClients(ctx, nodes, func(conn *net.TCPConn, dial dialFunc) { serve(r.ctx, conn, dial, r.handle) })
@@ -132,15 +134,21 @@ func (r *Run) result(tests Tests) Result {
 
 // handle gives a call its turn.
 func (r *Run) handle(c *call) response {
+	r.waiting.Add(1)
 	select {
 	case r.turn <- struct{}{}:
+		r.waiting.Add(-1)
 	case <-r.ctx.Done():
 		return response{status: history.NoResponse}
 	}
-	release := sync.OnceFunc(r.release)
+	var got response
+	release := sync.OnceFunc(func() {
+		r.names.learn(c.raw, got.raw)
+		r.release()
+	})
 	defer release()
 	r.calls++
-	var got response
+	c.route = r.names.mask(c.route)
 	switch {
 	case r.calls > maxCalls:
 		release()
@@ -150,7 +158,7 @@ func (r *Run) handle(c *call) response {
 	default:
 		got = r.disturb(c, release)
 	}
-	if c.client.hasClosed() {
+	if !c.wasTooSlow && c.client.hasClosed() {
 		r.isVoid.Store(true)
 	}
 	return got
@@ -158,9 +166,19 @@ func (r *Run) handle(c *call) response {
 
 // pass sends a call without a fault. It reports false if that has taken so long that the call has given up its turn.
 func (r *Run) pass(c *call, giveUp func()) (_ response, hasTurn bool) {
-	timer := time.AfterFunc(longestTurn, giveUp)
-	got := c.send(r.ctx)
-	return got, timer.Stop()
+	responded := make(chan response, 1)
+	go func() { responded <- c.send(r.ctx) }()
+	for {
+		select {
+		case got := <-responded:
+			return got, true
+		case <-time.After(longestTurn):
+			if r.waiting.Load() > 0 {
+				giveUp()
+				return <-responded, false
+			}
+		}
+	}
 }
 
 // disturb gives a call the faults that wait for its route.

@@ -88,11 +88,15 @@ func (t *trial) changes() effects.Changes {
 	return effects.ChangesBetween(t.before, t.Read(t.ctx)).Without(t.Known.restless)
 }
 
-// send gives an attempt the recovery limit on top of its usual time.
-func (t *trial) send() response { return t.sendWithin(t.call, t.Patience+longestTurn) }
+func (t *trial) send() response { return t.sendPatiently(t.call) }
 
-func (r *Run) sendWithin(c *call, limit time.Duration) response {
-	limited, cancel := context.WithTimeout(r.ctx, limit)
+// sendPatiently gives an attempt the recovery limit on top of its usual time.
+func (r *Run) sendPatiently(c *call) response {
+	usual := longestTurn
+	for _, v := range r.Known.variants[c.route] {
+		usual = max(usual, v.calls[0].Latency)
+	}
+	limited, cancel := context.WithTimeout(r.ctx, r.Patience+usual)
 	defer cancel()
 	return c.send(limited)
 }
@@ -102,7 +106,7 @@ func (r *Run) retry(c *call) (got response) {
 	for i := range maxRetries {
 		got.discard()
 		began := time.Now()
-		got = r.sendWithin(c, r.Patience+longestTurn)
+		got = r.sendPatiently(c)
 		if !got.isServerError() || time.Since(began) > r.Patience || r.HasCrashed() || !wait.Sleep(r.ctx, briefQuiet<<i) {
 			break
 		}
@@ -126,6 +130,7 @@ func (t *trial) run(try *Try) response {
 			return t.send()
 		}
 		a := attempts{first: t.send()}
+		t.call.wasTooSlow = t.call.client.hasClosed()
 		a.last = a.first
 		a.isRetried = a.first.isError() && slices.ContainsFunc(variants, func(v *variant) bool { return v.status() != a.first.status })
 		if a.isRetried {
