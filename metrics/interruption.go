@@ -41,6 +41,8 @@ func (i Interruption) Condition() (before, after string) {
 		return "if " + i.Race.DescribeSecond() + " runs before", ""
 	}
 	switch i.Outcome {
+	case "race":
+		return "if a second one runs before", ""
 	case "request lost":
 		return "if", "is lost"
 	case "request held":

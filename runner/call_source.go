@@ -42,6 +42,6 @@ func (s *searchSource) reportCalls(facts *metrics.CampaignInfo) {
 	case s.hasOnlyCalls() && s.calls.Problem() != "":
 		facts.Stopped = s.calls.Problem()
 	case s.calls.Undecided() > 0:
-		facts.Stopped = fmt.Sprintf("%d unusual calls have not had a run of their own: raise --for", s.calls.Undecided())
+		facts.Stopped = fmt.Sprintf("unusual calls that have not had a run of their own: %d; raise --for", s.calls.Undecided())
 	}
 }

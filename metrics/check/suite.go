@@ -31,7 +31,7 @@ func suiteFinding(s *history.Suite) metrics.Finding {
 			return named(f, "A retry of "+route+" fails", metrics.Signature("retry fails: "+route))
 		case try.Result == history.CallRaced:
 			f := Fail(nil, "two copies at once, and not one after the other, leave this: %s", clip.Line(try.Difference, maxReason))
-			return named(f, route+" is done twice after a double submit", metrics.Signature("double submit: "+route))
+			return named(f, route+" is done twice", metrics.Signature("double submit: "+route))
 		}
 	}
 	switch {

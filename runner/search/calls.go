@@ -17,8 +17,9 @@ import (
 )
 
 const (
-	// changesPerRun is the least number of faults at changes that a route gets in one run. Those that leave no trace share a call.
-	changesPerRun = 8
+	// spareChanges is how many more faults at changes a run has for a route than calls. Those that leave no trace share a call, and those
+	// that do not get a call would be missing in the other runs.
+	spareChanges = 3
 	// maxRunFaults bounds a schedule.
 	maxRunFaults = 400
 	// sdkAttempts outlasts the retries that the SDKs of providers make by themselves.
@@ -29,11 +30,12 @@ const (
 
 // callTry is a round of the sweep, at a call of a suite.
 type callTry struct {
-	text, route, request string
-	isRead               bool
-	rank                 int
-	misses               int    // runs in which it has waited for its request in vain
-	suspicion            string // the route and the difference, once it needs a proof
+	text, route, request, link string
+	isRead                     bool
+	rank                       int
+	misses                     int    // runs in which it has waited for its request in vain
+	suspicion                  string // the route and the difference, once it needs a proof
+	isBad                      bool   // that difference would fail by itself
 }
 
 // CallSweep writes the cycles that sweep the calls of a suite. Each is one run on a new cluster.
@@ -56,8 +58,8 @@ type CallSweep struct {
 	groups   [][]*callTry
 	open     map[int][]*callTry // by the number of the cycle
 
-	isBegun   map[string]bool // by suspicion: a proof has begun
-	hasFailed map[string]bool // it has failed the campaign
+	isBegun   map[string]bool // by suspicion and link: a proof has begun
+	hasFailed map[string]bool // by suspicion: it has failed the campaign
 	undecided int
 }
 
@@ -83,13 +85,24 @@ func (s *CallSweep) Next(number int, onlyProofs bool) (_ Cycle, recordings json.
 	if len(tries) == 0 {
 		return Cycle{}, nil, false
 	}
-	s.isBegun[tries[0].suspicion] = true
+	s.isBegun[tries[0].suspicion+tries[0].link] = true
 	s.open[number] = tries
 	rounds := each.Map(tries, func(t *callTry) string { return t.text })
 	return Cycle{Schedule: strings.Join(rounds, " then at once ") + " " + options}, s.encoded, true
 }
 
-func (s *CallSweep) isFresh(t *callTry) bool { return !s.isBegun[t.suspicion] }
+// isFresh reports whether a suspect may well show something new. A queue may repair what a mail server does not, so each link counts.
+func (s *CallSweep) isFresh(t *callTry) bool { return s.isOpen(t) && !s.isBegun[t.suspicion+t.link] }
+
+// isOpen reports whether the difference of a suspect has neither failed, nor has its proof running.
+func (s *CallSweep) isOpen(t *callTry) bool {
+	for _, tries := range s.open {
+		if len(tries) == 1 && tries[0].suspicion == t.suspicion {
+			return false
+		}
+	}
+	return !s.hasFailed[t.suspicion]
+}
 
 func (s *CallSweep) nextScreening() []*callTry {
 	changes := map[string]int{}
@@ -97,7 +110,7 @@ func (s *CallSweep) nextScreening() []*callTry {
 		if !t.isRead {
 			changes[t.route]++
 		}
-		return t.isRead || changes[t.route] <= max(changesPerRun, s.calls[t.route])
+		return t.isRead || changes[t.route] <= s.calls[t.route]+spareChanges
 	}
 	if tries := s.take(&s.waiting, maxRunFaults, hasRoom); len(tries) > 0 {
 		return tries
@@ -110,13 +123,7 @@ func (s *CallSweep) nextScreening() []*callTry {
 		s.groups = s.groups[1:]
 		return group
 	}
-	isAwaited := map[string]bool{}
-	for _, tries := range s.open {
-		for _, t := range tries {
-			isAwaited[t.suspicion] = true
-		}
-	}
-	return s.take(&s.suspects, 1, func(t *callTry) bool { return !s.hasFailed[t.suspicion] && !isAwaited[t.suspicion] })
+	return s.take(&s.suspects, 1, s.isOpen)
 }
 
 // take removes the first tries that are wanted from a list.
@@ -175,8 +182,8 @@ func (*CallSweep) targetsOf(tries []*callTry) []string {
 	return each.Unique(each.Map(tries, func(t *callTry) string { return profile.RequestPrefix + t.request + ": in " + t.route }))
 }
 
-// addTries takes the main outcomes of the sweep. A read gets only one. An error of the server comes first, because it is the most likely
-// to leave no trace, and a lost response last, because it often ends its test.
+// addTries takes the main outcomes of the sweep, at the first request of each name. A read gets only one. An error of the server
+// comes first, because it is the most likely to leave no trace, and a lost response last, because it often ends its test.
 func (s *CallSweep) addTries(routes []suite.Route) {
 	seen := profile.Profile{Requests: s.requests, Survey: &profile.Survey{}}
 	for _, route := range routes {
@@ -191,9 +198,11 @@ func (s *CallSweep) addTries(routes []suite.Route) {
 		}
 	}
 	all := (&sweep{service: s.service}).list(&seen)
-	all = slices.DeleteFunc(all, func(t sweepTry) bool { return t.outcome.isMinor || t.outcome.fault().Param("response") == "half" })
+	all = slices.DeleteFunc(all, func(t sweepTry) bool {
+		return t.nth > 1 || t.outcome.isMinor || t.outcome.fault().Param("response") == "half"
+	})
 	slices.SortStableFunc(all, func(a, b sweepTry) int {
-		return cmp.Or(a.outcome.traces()-b.outcome.traces(), a.place.rank-b.place.rank, a.nth-b.nth, a.position-b.position)
+		return cmp.Or(a.outcome.traces()-b.outcome.traces(), a.place.rank-b.place.rank, a.position-b.position)
 	})
 	hasTry := map[sweepAim]bool{}
 	for _, t := range all {
@@ -202,7 +211,9 @@ func (s *CallSweep) addTries(routes []suite.Route) {
 			continue
 		}
 		hasTry[aim] = true
-		s.waiting = append(s.waiting, &callTry{text: s.write(t), route: aim.operation, request: aim.request, isRead: t.place.IsRead, rank: len(s.waiting)})
+		s.waiting = append(s.waiting, &callTry{
+			text: s.write(t), route: aim.operation, request: aim.request, link: t.place.Link(), isRead: t.place.IsRead, rank: len(s.waiting),
+		})
 	}
 	if len(s.waiting) == 0 {
 		s.problem = "no call of the tests has caused a request from one role to another"
@@ -311,8 +322,11 @@ func (s *CallSweep) addScreening(hit []*callTry, results map[*callTry]history.Ca
 	}
 	for _, t := range suspects {
 		t.suspicion = t.route + ": " + results[t].Difference
+		t.isBad = results[t].Result.IsBad()
 	}
 	s.suspects = append(s.suspects, suspects...)
+	bad := each.Filter(s.suspects, func(t *callTry) bool { return t.isBad })
+	s.suspects = append(bad, each.Without(s.suspects, bad)...) // their proofs need only one run
 }
 
 func (s *CallSweep) addGroups(groups ...[]*callTry) {
@@ -347,7 +361,7 @@ func (s *CallSweep) Problem() string {
 
 // Undecided counts the differences that may be failures, and have not had their proof.
 func (s *CallSweep) Undecided() int {
-	left := each.Filter(s.suspects, s.isFresh)
+	left := each.Filter(s.suspects, func(t *callTry) bool { return s.isFresh(t) || t.isBad && s.isOpen(t) })
 	for _, tries := range s.open { // the end of the search has cut them off
 		left = append(left, each.Filter(tries, func(t *callTry) bool { return t.suspicion != "" && !s.hasFailed[t.suspicion] })...)
 	}

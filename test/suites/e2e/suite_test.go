@@ -49,7 +49,7 @@ func TestSuiteShowsWhatNoRowShows(t *testing.T) {
 	t.Parallel()
 	for bug, test := range map[string]struct{ round, want string }{
 		"hidden_error": {`"GET /users/*" server_error(node=web,request="SELECT FROM profiles",error=timeout,count=1)`, "b'0' != b'1'"},
-		"no_lock":      {`"PUT /users/*" race`, "double submit"},
+		"no_lock":      {`"PUT /users/*" race`, "is done twice if a second one runs before"},
 	} {
 		t.Run(bug, func(t *testing.T) {
 			t.Parallel()
