@@ -49,11 +49,23 @@ type Usual struct {
 	route     string
 }
 
-// NewUsual takes the changes of the calls, and the tables that the application has read. Values count only if they have repeated on
-// another cluster, because a single run cannot tell a constant from a random key.
-func NewUsual(route string, calls []Changes, hasRepeated bool, sources []string, isGuaranteed bool) Usual {
-	if !hasRepeated {
-		calls = append(slices.Clone(calls), calls[0].rows())
+// NewUsual takes the changes of the calls in some recordings, and the tables that the application has read.
+//
+// Every recording begins with the same data, so its first order always has the id 1, and the invoice "INV-1". A fault that rolls an
+// insert back uses that number up. So ids never count, and other values of new rows only if two calls of one run agree on them.
+// A single recording cannot even tell a constant from a random key.
+func NewUsual(route string, calls []Changes, recordings int, sources []string, isGuaranteed bool) Usual {
+	mayBeNumbered := func(q quantity, _ float64) bool {
+		column := sqlstate.SnakeCase(q.Column)
+		isValue := q.Measure == cellsSet || q.Measure == amountAdded
+		return q.Measure.isAmount() && idColumn.MatchString(column) || isValue && len(calls) <= recordings && !statusColumn.MatchString(column)
+	}
+	calls = each.Map(calls, maps.Clone[Changes])
+	for _, c := range calls {
+		maps.DeleteFunc(c, mayBeNumbered)
+	}
+	if recordings == 1 {
+		calls = append(calls, calls[0].rows())
 	}
 	b, _ := newBaseline(each.Map(calls, func(c Changes) run { return run{changes: []changes{changes(c)}} }), nil)
 	for q := range b.Terms {

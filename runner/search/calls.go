@@ -3,6 +3,7 @@ package search
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -20,6 +21,9 @@ const (
 	// spareChanges is how many more faults at changes a run has for a route than calls. Those that leave no trace share a call, and those
 	// that do not get a call would be missing in the other runs.
 	spareChanges = 3
+	// maxRoutes is the number of routes in which a change gets all outcomes. One that more routes send, such as the time of the last
+	// login, comes from code that they share.
+	maxRoutes = 8
 	// maxRunFaults bounds a schedule.
 	maxRunFaults = 400
 	// sdkAttempts outlasts the retries that the SDKs of providers make by themselves.
@@ -205,10 +209,14 @@ func (s *CallSweep) addTries(routes []suite.Route) {
 		return cmp.Or(a.outcome.traces()-b.outcome.traces(), a.place.rank-b.place.rank, a.position-b.position)
 	})
 	hasTry := map[sweepAim]bool{}
+	repeats := map[string]int{} // by request and outcome
 	for _, t := range all {
 		aim := sweepAim{operation: t.operation.Name, request: t.place.String()}
-		if t.place.IsRead && hasTry[aim] {
-			continue
+		if hasTry[aim] {
+			outcome := fmt.Sprint(aim.request, t.outcome.order)
+			if repeats[outcome]++; t.place.IsRead || repeats[outcome] > maxRoutes {
+				continue
+			}
 		}
 		hasTry[aim] = true
 		s.waiting = append(s.waiting, &callTry{

@@ -139,7 +139,7 @@ func Learn(recordings []Recording, isGuaranteed bool) *Known {
 		for _, v := range variants {
 			if v.calls[0].Changes != nil {
 				changes := each.Map(v.calls, func(c recordedCall) effects.Changes { return c.Changes })
-				v.usual = new(effects.NewUsual(route, changes, len(v.recordings) > 1, sources, isGuaranteed))
+				v.usual = new(effects.NewUsual(route, changes, len(v.recordings), sources, isGuaranteed))
 			}
 		}
 	}
