@@ -237,7 +237,7 @@ func (t *trial) add(try *Try, a attempts, v verdict) {
 		t.notes = each.AppendNew(t.notes, fmt.Sprintf("%s stores its rows again if it is repeated after an error: it needs a key for idempotency", try.Route))
 	}
 	for _, s := range t.requestsSince(t.began) {
-		if s.Outcome != "" && s.IsSQL && a.first.isError() && !a.first.isServerError() && a.last.status != a.first.status {
+		if !s.isDelivered() && s.IsSQL && a.first.isError() && !a.first.isServerError() && a.last.status != a.first.status {
 			t.notes = each.AppendNew(t.notes, fmt.Sprintf("a failure of %v gets status %d, as if the client had made a mistake", s.request, a.first.status))
 		}
 	}
