@@ -61,6 +61,7 @@ func EndpointVariables(nodes []Endpoint, primary int) []string {
 	return env
 }
 
+// addressVariables describes a node, and all nodes of its role.
 func addressVariables(prefix string, n Endpoint, all []Endpoint) []string {
 	host := prefix + "_HOST=" + n.Host
 	if n.Port == 0 {

@@ -86,5 +86,3 @@ func list(name, separator string, elements ...string) string {
 	present := slices.DeleteFunc(slices.Clone(elements), func(e string) bool { return e == "" })
 	return name + "=" + strings.Join(present, separator)
 }
-
-// addressVariables describes a node, and all nodes of its role.
