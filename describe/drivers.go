@@ -14,6 +14,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/describe/internal/request"
 	"chaosctl/internal/input/clip"
+	"chaosctl/internal/input/secret"
 	"chaosctl/internal/linux/userenv"
 	"chaosctl/metrics/history"
 )
@@ -79,14 +80,17 @@ func (d driverRunner) SweptDrivers() []string { return d.requests.swept }
 // RunWhole implements application.DriverRunner.
 func (d driverRunner) RunWhole(ctx context.Context, n cluster.NodeConfig, name string) history.DriverRun {
 	r := d.requests.drivers[name].Request
+	var credentials []string // a failed test may print them
 	call := request.Call{Variables: d.variables(n), Replace: func(cmd *exec.Cmd) {
 		cmd.Env = driverEnvironment()
+		credentials = secret.InEnvironment(cmd.Env)
 		if d.isTestCommand(name) {
 			cmd.Err = d.asTestCommand(cmd, n)
 		}
 	}}
 	began := time.Now()
 	got := d.do(ctx, r, call)
+	got.Text = secret.NewPageRedactor(credentials...).Text(got.Text)
 	if got.IsOK() {
 		return history.DriverRun{Passed: true}
 	}

@@ -1,7 +1,6 @@
 package describe
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -10,6 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
+
+	"github.com/mattn/go-shellwords"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/system"
@@ -32,7 +33,7 @@ func addTestCommand(d *Definition, set map[string]string) {
 	}
 	d.hasTestCommand = true
 	d.Vars = withEntry(d.Vars, system.TestFolder, param{Default: &folder, Help: "the folder of the command after --, from that of the description"})
-	d.Vars[system.TestCommand] = param{Default: new(set[system.TestCommand]), Help: "the words of the command after --, as a JSON list"}
+	d.Vars[system.TestCommand] = param{Default: new(set[system.TestCommand]), Help: "the command after --"}
 	d.Drivers = withEntry(d.Drivers, testsDriver, &testDriver{Operation: Operation{Command: "true", Timeout: testsTimeout}})
 }
 
@@ -73,11 +74,10 @@ func testCommandOf(d *Definition) *testCommand {
 // asTestCommand replaces a command by that after --, with the variables that the command of chaosctl up gets.
 func (d driverRunner) asTestCommand(cmd *exec.Cmd, n cluster.NodeConfig) error {
 	tests := d.requests.tests
-	var words []string
-	if err := json.Unmarshal([]byte(tests.words), &words); err != nil || len(words) == 0 {
-		return fmt.Errorf("the setting %s must be a JSON list of words", system.TestCommand)
+	words, err := shellwords.Parse(tests.words)
+	if err != nil || len(words) == 0 {
+		return fmt.Errorf("the setting %s must be a command, quoted as for a shell", system.TestCommand)
 	}
-	var err error
 	cmd.Path = words[0]
 	if filepath.Base(words[0]) == words[0] {
 		cmd.Path, err = exec.LookPath(words[0])

@@ -198,6 +198,6 @@ func (c Capability) Lack() string {
 
 // The settings that give a described service the command after --.
 const (
-	TestCommand = "test_command" // its words, as a JSON list
+	TestCommand = "test_command" // quoted as for a shell
 	TestFolder  = "test_folder"  // from that of the description
 )

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"encoding/json"
 	"maps"
 	"os"
 	"os/exec"
@@ -41,11 +40,7 @@ func withTestCommand(c *cli.Context, q campaign.Request) (campaign.Request, erro
 		return q, err
 	}
 	folder, _ := filepath.Rel(filepath.Dir(description), current) // both are absolute
-	var words strings.Builder
-	encoder := json.NewEncoder(&words)
-	encoder.SetEscapeHTML(false)
-	_ = encoder.Encode(c.Args().Slice()) // strings cannot fail
-	set := map[string]string{system.TestCommand: strings.TrimSpace(words.String()), system.TestFolder: folder}
+	set := map[string]string{system.TestCommand: shellWords(c.Args().Slice()), system.TestFolder: folder}
 	maps.Copy(set, q.Set)
 	q.Set = set
 	return q, nil

@@ -18,6 +18,9 @@ func judgeSuite(s *history.Suite) metrics.Finding {
 	if f.Verdict != metrics.Pass && f.Gating {
 		f.Rank = driverRank
 	}
+	if s.Problem != "" { // it is the reason why no fault was injected
+		f.Rank = faultEffectChecker().Decisive.Rank - 1
+	}
 	return withNumber(f, "calls", s.Calls)
 }
 
@@ -29,6 +32,9 @@ func suiteFinding(s *history.Suite) metrics.Finding {
 		case try.Result == history.CallRefused:
 			f := Fail(nil, "%s got %s, and its retry %s, also after the recovery limit", route, describeStatus(try.Status), describeStatus(try.Retry))
 			return named(f, "A retry of "+route+" fails", metrics.Signature("retry fails: "+route))
+		case try.Result == history.CallDuplicated:
+			f := Fail(nil, "one attempt of %s has created %s", route, clip.Line(try.Difference, maxReason))
+			return named(f, route+" is done twice at a provider", metrics.Signature("duplicate: "+route))
 		case try.Result == history.CallRaced:
 			f := Fail(nil, "two copies at once, and not one after the other, leave this: %s", clip.Line(try.Difference, maxReason))
 			return named(f, route+" is done twice", metrics.Signature("double submit: "+route))

@@ -21,6 +21,7 @@ func TestSuite(t *testing.T) {
 	}{
 		"excused":      {history.Suite{Tries: tried(history.CallExcused, false)}, metrics.Pass, ""},
 		"failed retry": {history.Suite{Tries: tried(history.CallRefused, true)}, metrics.Fail, "its retry status 409"},
+		"duplicate":    {history.Suite{Tries: tried(history.CallDuplicated, true)}, metrics.Fail, "at a provider"},
 		"race":         {history.Suite{Tries: tried(history.CallRaced, true)}, metrics.Fail, "POST /pay is done twice"},
 		"failed test":  {history.Suite{Tries: tried(history.CallDeviant, false), Failed: failed}, metrics.Fail, "breaks test_pay (assert 2 == 1)"},
 		"no calls":     {history.Suite{Problem: "no call"}, metrics.Inconclusive, "no call"},

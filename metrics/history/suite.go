@@ -51,13 +51,16 @@ type CallResult string
 
 // The results, from the best to the worst.
 const (
-	CallClean   CallResult = "clean"   // its status, rows and requests are those of the recording
-	CallExcused CallResult = "excused" // its first attempt had stored everything, so a test may stumble over the response to the retry
-	CallDeviant CallResult = "deviant" // it differs in a way that only a test can judge
-	CallRaced   CallResult = "raced"   // two copies at once have stored twice what a later copy does not store again
-	CallRefused CallResult = "refused" // its retry has failed
-	CallDamaged CallResult = "damaged" // Database has its effect, if that is proven
+	CallClean      CallResult = "clean"      // its status, rows and requests are those of the recording
+	CallExcused    CallResult = "excused"    // it has done no harm, but a test may stumble over the response to its retry, or over a skipped id
+	CallDeviant    CallResult = "deviant"    // it differs in a way that only a test can judge
+	CallRaced      CallResult = "raced"      // two copies at once have stored twice what a later copy does not store again
+	CallDuplicated CallResult = "duplicated" // its first attempt has created an object twice at a provider
+	CallRefused    CallResult = "refused"    // its retry has failed
+	CallDamaged    CallResult = "damaged"    // Database has its effect, if that is proven
 )
 
 // IsBad reports whether a result fails the cycle once it is proven.
-func (r CallResult) IsBad() bool { return r == CallRaced || r == CallRefused || r == CallDamaged }
+func (r CallResult) IsBad() bool {
+	return r != "" && r != CallClean && r != CallExcused && r != CallDeviant
+}

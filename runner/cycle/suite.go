@@ -49,6 +49,9 @@ func (c *cycle) runSuite(ctx context.Context) error {
 	if config.Known == nil {
 		s.finishRecording(ctx, &result)
 	}
+	if config.Known != nil && s.plan.Policy.EndsEarly { // the recordings of the search have said that
+		result.Broken = ""
+	}
 	s.record(&result)
 	return s.addMissed(ctx, result.Tries)
 }
@@ -58,7 +61,7 @@ func (s *suiteStage) addMissed(ctx context.Context, tries []history.CallTry) (er
 	for _, f := range s.faults {
 		hasHit := slices.ContainsFunc(tries, func(t history.CallTry) bool { return t.Window == s.plan.windowID(f) })
 		if !hasHit && (!s.plan.screens() || s.countWindows() == 0) {
-			reason := fmt.Sprintf("no call of %q has caused its request", s.plan.Schedule.Rounds[f.position].Operation())
+			reason := fmt.Sprintf("no call of %q has caused its request on the links that node, peers and direction select", s.plan.Schedule.Rounds[f.position].Operation())
 			err = errors.Join(err, s.windows.addMissed(ctx, f, &fault.NoTargetError{Fault: f.Spec.Name, Reason: reason}))
 		}
 	}
@@ -90,18 +93,14 @@ func (s *suiteStage) configure() (suite.Config, error) {
 		s.faults = append(s.faults, f)
 		config.Tries = append(config.Tries, &suite.Try{
 			Position: i, Window: s.plan.windowID(f), Route: round.Operation(), IsRace: isRace,
-			Request: f.Param("request"), From: s.roleIn(f, "node"), To: s.roleIn(f, "peers"),
+			Request: f.Param("request"), Ends: each.Filter([]string{f.Param("node"), f.Param("peers")}, s.isRole),
 		})
 	}
 	return config, nil
 }
 
-// roleIn returns the role that a parameter names, or "".
-func (s *suiteStage) roleIn(f *scheduledFault, param string) string {
-	if slices.ContainsFunc(s.plan.System.Roles, func(r history.Role) bool { return r.Name == f.Param(param) }) && f.Param("direction") != "in" {
-		return f.Param(param)
-	}
-	return ""
+func (s *suiteStage) isRole(name string) bool {
+	return slices.ContainsFunc(s.plan.System.Roles, func(r history.Role) bool { return r.Name == name })
 }
 
 func (s *suiteStage) runDrivers(ctx context.Context) (tests suite.Tests) {

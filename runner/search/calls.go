@@ -35,6 +35,7 @@ const (
 // callTry is a round of the sweep, at a call of a suite.
 type callTry struct {
 	text, route, request, link string
+	name                       string // as that of a target
 	isRead                     bool
 	rank                       int
 	misses                     int    // runs in which it has waited for its request in vain
@@ -183,7 +184,7 @@ func (s *CallSweep) addRecording(r *metrics.Record) {
 }
 
 func (*CallSweep) targetsOf(tries []*callTry) []string {
-	return each.Unique(each.Map(tries, func(t *callTry) string { return profile.RequestPrefix + t.request + ": in " + t.route }))
+	return each.Map(tries, func(t *callTry) string { return t.name })
 }
 
 // addTries takes the main outcomes of the sweep, at the first request of each name. A read gets only one. An error of the server
@@ -220,6 +221,7 @@ func (s *CallSweep) addTries(routes []suite.Route) {
 		}
 		hasTry[aim] = true
 		s.waiting = append(s.waiting, &callTry{
+			name: t.target(s.service).name + " in " + aim.operation,
 			text: s.write(t), route: aim.operation, request: aim.request, link: t.place.Link(), isRead: t.place.IsRead, rank: len(s.waiting),
 		})
 	}
@@ -313,7 +315,7 @@ func (s *CallSweep) addScreening(hit []*callTry, results map[*callTry]history.Ca
 			return slices.Contains(wanted, results[t].Result) && !isGuilty
 		})
 	}
-	suspects := having(history.CallDamaged, history.CallRefused, history.CallRaced)
+	suspects := having(history.CallDamaged, history.CallRefused, history.CallDuplicated, history.CallRaced)
 	deviants := having(history.CallDeviant)
 	unjudged := having(history.CallClean)
 	isExplained := len(deviants)+len(unjudged) < len(hit)

@@ -50,13 +50,13 @@ func (a attempts) judgeAs(v *variant, found effects.Changes, delivered []request
 	if hasRows {
 		whole = v.usual.Effect(found, true)
 	}
-	wasStored := a.isRetried && a.hadStoredAll(v, hasRows)
+	wasStored := a.isRetried && a.hadStoredAll(v, hasRows) && !lacksOtherWrite(v, delivered)
 	result := verdict{result: history.CallClean, difference: differingRequests(v, delivered)}
 	if isAnswered {
 		result.awaitsWork = !hasLateWrites(v, delivered)
 	}
 	switch {
-	case wasStored && !a.last.isServerError() && len(whole.Damage) == 0 && len(repeatedWrites(v, delivered)) == 0:
+	case wasStored && !a.last.isServerError() && len(whole.Damage) == 0 && !a.hasRetryWritten(v, delivered):
 		return verdict{result: history.CallExcused}
 	case wasStored && isAnswered:
 		result.isDoubled = whole.Kind() == history.DoneTwice && len(whole.Damage) > 0
@@ -75,8 +75,29 @@ func (a attempts) judgeAs(v *variant, found effects.Changes, delivered []request
 	case result.difference != "" || result.effect.Kind() != "" || a.last.status != v.status():
 		result.result = history.CallDeviant
 		result.difference = fmt.Sprint("status ", a.last.status, " ", describeEffect(result.effect), result.difference)
+	default:
+		isRolledBack := func(q request) bool { _, most := v.counts(q); return q.isInsert() && countOf(q, delivered) > most }
+		result.result = cleanUnless(slices.ContainsFunc(delivered, isRolledBack))
 	}
 	return result
+}
+
+// cleanUnless excuses a call whose insert was rolled back. That has used up an id, and a test on new data may expect the id 1.
+func cleanUnless(hasUsedUpID bool) history.CallResult {
+	if hasUsedUpID {
+		return history.CallExcused
+	}
+	return history.CallClean
+}
+
+// lacksOtherWrite reports whether a change outside the database, such as a job for a queue, has never reached its server.
+func lacksOtherWrite(v *variant, delivered []request) bool {
+	return slices.ContainsFunc(v.writes(0), func(q request) bool { return !q.IsSQL && countOf(q, delivered) == 0 })
+}
+
+// hasRetryWritten reports whether the retry has repeated a change outside the database.
+func (a attempts) hasRetryWritten(v *variant, delivered []request) bool {
+	return slices.ContainsFunc(repeatedWrites(v, delivered), func(q request) bool { return countOf(q, delivered) > countOf(q, a.delivered) })
 }
 
 // hadStoredAll asks the rows if the call has any that matter, and otherwise its requests.

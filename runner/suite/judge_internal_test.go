@@ -43,6 +43,7 @@ func TestVerdictsOfCalls(t *testing.T) {
 		"it has lost the mail":            {201, 0, nil, whole, 0, history.CallDeviant},
 		"a rollback has used up some ids": {500, 201, rows{}, rows{user: 1, profile: 1, owner: 4}, 1, history.CallClean},
 		"all was stored":                  {500, 409, whole, whole, 1, history.CallExcused},
+		"all rows, but no mail":           {500, 409, whole, whole, 0, history.CallRefused},
 		"the retry breaks":                {500, 500, whole, whole, 1, history.CallRefused},
 		"the retry sends a second mail":   {500, 201, whole, whole, 2, history.CallDeviant},
 		"the retry stores all again":      {500, 201, whole, rows{user: 2, profile: 2}, 1, history.CallDeviant},

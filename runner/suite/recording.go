@@ -3,6 +3,7 @@ package suite
 import (
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"chaosctl/cluster/sqlstate"
@@ -50,6 +51,8 @@ type request struct {
 func (r request) String() string {
 	return profile.Request{From: r.From, To: r.To, Name: r.Name}.String()
 }
+
+func (r request) isInsert() bool { return r.IsSQL && strings.HasPrefix(r.Name, "INSERT") }
 
 // covers allows for names that get more general during a run.
 func (r request) covers(other request) bool {

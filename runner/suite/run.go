@@ -95,6 +95,7 @@ func Sweep(ctx context.Context, c Config, lab Interceptor, nodes []int, commands
 	if err != nil {
 		return Result{}, err
 	}
+	r.transcribeProviders()
 	r.turn <- struct{}{}
 	go func() {
 		defer r.release()
@@ -123,6 +124,7 @@ func (r *Run) result(tests Tests) Result {
 		result.Broken = describeBroken(tests)
 		return result
 	}
+	result.Broken = describeBroken(Tests{Failed: r.Known.broken, Output: tests.Output})
 	isExcused := slices.ContainsFunc(r.results, func(t history.CallTry) bool { return t.Result == history.CallExcused })
 	isVoid := r.ctx.Err() != nil || slices.Contains(r.Known.broken, unnamed) || !r.Screens && (isExcused || r.isVoid.Load())
 	if !isVoid && !slices.ContainsFunc(r.Tries, func(t *Try) bool { return t.IsRace }) {

@@ -1,13 +1,13 @@
 package suite
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"time"
 
 	"chaosctl/cluster/sqlstate"
+	"chaosctl/faults/proxy"
 	"chaosctl/internal/network/protocol"
 	"chaosctl/internal/stdlib/each"
 	"chaosctl/internal/stdlib/wait"
@@ -31,8 +31,8 @@ type Try struct {
 	Position int    // in the schedule
 	Window   string // its ID
 	Route    string
-	Request  string // a pattern
-	From, To string // roles; empty for any
+	Request  string   // a pattern
+	Ends     []string // roles, each of which is its caller or its server
 	IsRace   bool
 
 	misses int
@@ -44,7 +44,7 @@ func (t *Try) isOver() bool { return t.hasHit || t.misses >= maxMisses }
 // aim returns the request of a variant that a try would hit.
 func (t *Try) aim(v *variant) (_ request, isFound bool) {
 	isIt := func(q request) bool {
-		return cmp.Or(t.From, q.From) == q.From && cmp.Or(t.To, q.To) == q.To && protocol.Matches(t.Request, q.Name)
+		return len(each.Without(t.Ends, []string{q.From, q.To})) == 0 && protocol.Matches(t.Request, q.Name)
 	}
 	for _, c := range v.calls {
 		if i := slices.IndexFunc(c.Requests, isIt); i >= 0 {
@@ -80,8 +80,10 @@ type trial struct {
 	call             *call
 	likely, possible []*variant // as in variantsOf
 
-	before *sqlstate.Sample
-	began  time.Time // of the attempt with the last fault
+	before      *sqlstate.Sample
+	began       time.Time // of the attempt with the last fault
+	retried     time.Time // zero unless the gate has repeated that attempt
+	transcripts []proxy.Transcript
 }
 
 func (t *trial) changes() effects.Changes {
@@ -146,10 +148,11 @@ func (t *trial) run(try *Try) response {
 			a.first.discard()
 			next := t.nextTry(t.call.route, t.likely)
 			if t.Screens && next != nil && a.leftNoTrace() && time.Since(first) < chainTime && !t.HasCrashed() {
-				t.add(try, a, verdict{result: history.CallClean})
+				t.add(try, a, verdict{result: cleanUnless(slices.ContainsFunc(a.delivered, request.isInsert))})
 				try = next
 				continue
 			}
+			t.retried = time.Now()
 			a.last = t.retry(t.call)
 		}
 		return t.conclude(try, a, variants)
@@ -179,7 +182,12 @@ func (t *trial) awaitFirst(variants []*variant) (effects.Changes, []request) {
 // first attempt may have held a lock with a lease.
 func (t *trial) conclude(try *Try, a attempts, variants []*variant) response {
 	var v verdict
-	judge := func() { v = a.judge(variants, t.changes(), t.deliveredSince(t.began)) }
+	judge := func() {
+		v = a.judge(variants, t.changes(), t.deliveredSince(t.began))
+		if duplicate := t.duplicate(variants); duplicate != "" && !v.result.IsBad() {
+			v = verdict{result: history.CallDuplicated, difference: duplicate}
+		}
+	}
 	limit := t.patienceFor(variants)
 	began := time.Now()
 	t.await(limit, func() bool {
