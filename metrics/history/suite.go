@@ -1,5 +1,7 @@
 package history
 
+import "slices"
+
 // Calls is the workload that runs a test suite once on a new cluster, and gives its HTTP calls the faults. Its family is Drivers.
 const Calls = "calls"
 
@@ -37,6 +39,8 @@ type CallTry struct {
 	Result CallResult `json:"result"`
 	// Difference names what is unusual about the call. Tries with the same cause mostly share it.
 	Difference string `json:"difference,omitempty"`
+	// AtProvider is set if it is about a change at an external role, which only some tests may look at.
+	AtProvider bool `json:"at_provider,omitempty"`
 	// IsProven is set if the application has had its time to repair the difference.
 	IsProven bool `json:"proven,omitempty"`
 	// IsRefuted is set in a record if further runs have not confirmed a failed test or a race.
@@ -53,6 +57,7 @@ type CallResult string
 const (
 	CallClean      CallResult = "clean"      // its status, rows and requests are those of the recording
 	CallExcused    CallResult = "excused"    // it has done no harm, but a test may stumble over the response to its retry, or over a skipped id
+	CallRepeated   CallResult = "repeated"   // it is clean, apart from a request that the application has sent again
 	CallDeviant    CallResult = "deviant"    // it differs in a way that only a test can judge
 	CallRaced      CallResult = "raced"      // two copies at once have stored twice what a later copy does not store again
 	CallDuplicated CallResult = "duplicated" // its first attempt has created an object twice at a provider
@@ -62,5 +67,5 @@ const (
 
 // IsBad reports whether a result fails the cycle once it is proven.
 func (r CallResult) IsBad() bool {
-	return r != "" && r != CallClean && r != CallExcused && r != CallDeviant
+	return slices.Contains([]CallResult{CallRaced, CallDuplicated, CallRefused, CallDamaged}, r)
 }

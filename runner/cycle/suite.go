@@ -201,9 +201,13 @@ func (s *suiteStage) Hold(try *suite.Try, at suite.Hold) (held <-chan struct{}, 
 
 // add clears the earlier faults, after which the service has got as far as another request. A failed test may come from any of them.
 func (s *suiteStage) add(w history.FaultWindow) {
+	s.rec.withHistory(func(h *history.History) { // a fault may hit several calls
+		h.FaultWindows = slices.DeleteFunc(h.FaultWindows, func(other history.FaultWindow) bool { return other.ID == w.ID })
+	})
 	if !s.plan.suite.isRepeat {
 		s.clear(0)
 	}
+	w.Settlings = 0 // the calls decide the order of the rounds
 	s.windows.add(w)
 	if !s.plan.screens() {
 		s.rec.emitFault(event.FaultInjected, w)

@@ -116,7 +116,8 @@ func (y Cycle) window(position int) history.FaultWindow {
 func (y Cycle) isPossibleCause(w history.FaultWindow) bool {
 	isTooLate := y.SeenMS > 0 && metrics.Milliseconds(w.InjectStarted) > y.SeenMS
 	hasActed := repeat.HadEffect(y.Record, w) || w.Killed || w.Restarted || w.Facts[history.BytesFilled] > 0
-	return w.InjectStarted != history.Never && hasActed && !isTooLate
+	isOfOtherCall := w.Cleared && y.Record.Suite != nil // its own damage would end a replay first
+	return w.InjectStarted != history.Never && hasActed && !isTooLate && !isOfOtherCall
 }
 
 // asPerformed replaces a fault that has only restarted its nodes, after which the chain went on. It would miss its step in a replay,

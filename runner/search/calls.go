@@ -1,13 +1,10 @@
 package search
 
 import (
-	"cmp"
 	"encoding/json"
-	"fmt"
 	"slices"
 	"strings"
 
-	"chaosctl/faults/fault"
 	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
@@ -21,13 +18,8 @@ const (
 	// spareChanges is how many more faults at changes a run has for a route than calls. Those that leave no trace share a call, and those
 	// that do not get a call would be missing in the other runs.
 	spareChanges = 3
-	// maxRoutes is the number of routes in which a change gets all outcomes. One that more routes send, such as the time of the last
-	// login, comes from code that they share.
-	maxRoutes = 8
 	// maxRunFaults bounds a schedule.
 	maxRunFaults = 400
-	// sdkAttempts outlasts the retries that the SDKs of providers make by themselves.
-	sdkAttempts = 3
 
 	noCalls = "the tests have made no HTTP call to the application"
 )
@@ -36,6 +28,7 @@ const (
 type callTry struct {
 	text, route, request, link string
 	name                       string // as that of a target
+	isOfWorker                 bool
 	isRead                     bool
 	rank                       int
 	misses                     int    // runs in which it has waited for its request in vain
@@ -183,80 +176,6 @@ func (s *CallSweep) addRecording(r *metrics.Record) {
 	}
 }
 
-func (*CallSweep) targetsOf(tries []*callTry) []string {
-	return each.Map(tries, func(t *callTry) string { return t.name })
-}
-
-// addTries takes the main outcomes of the sweep, at the first request of each name. A read gets only one. An error of the server
-// comes first, because it is the most likely to leave no trace, and a lost response last, because it often ends its test.
-func (s *CallSweep) addTries(routes []suite.Route) {
-	seen := profile.Profile{Requests: s.requests, Survey: &profile.Survey{}}
-	for _, route := range routes {
-		seen.Survey.Operations = append(seen.Survey.Operations, route.Operation)
-		s.calls[route.Name] = route.Calls
-		for _, t := range s.service.tacticsFor(fault.OnPair) {
-			if route.MayRace {
-				m := s.newMove()
-				m.putAlone(route.Name, t.variants[0])
-				s.races = append(s.races, &callTry{text: formatRound(m.entries), route: route.Name})
-			}
-		}
-	}
-	all := (&sweep{service: s.service}).list(&seen)
-	all = slices.DeleteFunc(all, func(t sweepTry) bool {
-		return t.nth > 1 || t.outcome.isMinor || t.outcome.fault().Param("response") == "half"
-	})
-	slices.SortStableFunc(all, func(a, b sweepTry) int {
-		return cmp.Or(a.outcome.traces()-b.outcome.traces(), a.place.rank-b.place.rank, a.position-b.position)
-	})
-	hasTry := map[sweepAim]bool{}
-	repeats := map[string]int{} // by request and outcome
-	for _, t := range all {
-		aim := sweepAim{operation: t.operation.Name, request: t.place.String()}
-		if hasTry[aim] {
-			outcome := fmt.Sprint(aim.request, t.outcome.order)
-			if repeats[outcome]++; t.place.IsRead || repeats[outcome] > maxRoutes {
-				continue
-			}
-		}
-		hasTry[aim] = true
-		s.waiting = append(s.waiting, &callTry{
-			name: t.target(s.service).name + " in " + aim.operation,
-			text: s.write(t), route: aim.operation, request: aim.request, link: t.place.Link(), isRead: t.place.IsRead, rank: len(s.waiting),
-		})
-	}
-	if len(s.waiting) == 0 {
-		s.problem = "no call of the tests has caused a request from one role to another"
-	}
-}
-
-func (o cheapOutcome) fault() fault.Fault { return o.tactic.variants[o.variant] }
-
-// traces orders the outcomes by how much their request may have changed.
-func (o cheapOutcome) traces() int {
-	switch f := o.fault(); {
-	case f.Param("response") != "", f.Param("delivered") == "true":
-		return 2
-	case o.tactic.target == fault.OnRequest:
-		return 1
-	}
-	return 0
-}
-
-func (s *CallSweep) newMove() *move {
-	return &move{chain: &chain{service: s.service}, target: &target{}, size: s.service.Nodes}
-}
-
-func (s *CallSweep) write(t sweepTry) string {
-	m := s.newMove()
-	t.write(m)
-	callers := s.service.cluster.members(t.place.From)
-	if t.outcome.tactic.target == fault.OnHTTPRequest && s.service.Roles.Of(callers[0]).Serves { // a worker would use up the attempts of its job
-		m.entries[0].Fault = m.with(m.entries[0].Fault, params{"count": sdkAttempts})
-	}
-	return formatRound(m.entries)
-}
-
 // addRun sorts the tries of a run, and returns those that have hit a request.
 func (s *CallSweep) addRun(r metrics.Record, tries []*callTry) (hit []*callTry) {
 	results := map[*callTry]history.CallTry{}
@@ -317,10 +236,17 @@ func (s *CallSweep) addScreening(hit []*callTry, results map[*callTry]history.Ca
 	}
 	suspects := having(history.CallDamaged, history.CallRefused, history.CallDuplicated, history.CallRaced)
 	deviants := having(history.CallDeviant)
-	unjudged := having(history.CallClean)
+	unjudged := having(history.CallClean, history.CallRepeated)
+	s.postpone(suspects)
 	isExplained := len(deviants)+len(unjudged) < len(hit)
 	switch {
 	case !r.Suite.Suspected && r.Verdict != metrics.Fail:
+		for _, t := range having(history.CallRepeated, history.CallDeviant) { // other tests of its route may look at the provider
+			if name := t.route + ": " + results[t].Difference; results[t].AtProvider && !s.isBegun[name] {
+				s.isBegun[name] = true
+				s.addGroups([]*callTry{t})
+			}
+		}
 	case isExplained && len(deviants) > fewDeviants: // one run clears them all if their tests pass
 		s.groups = slices.Insert(s.groups, 0, deviants)
 		s.addGroups(unjudged)
@@ -337,6 +263,19 @@ func (s *CallSweep) addScreening(hit []*callTry, results map[*callTry]history.Ca
 	s.suspects = append(s.suspects, suspects...)
 	bad := each.Filter(s.suspects, func(t *callTry) bool { return t.isBad })
 	s.suspects = append(bad, each.Without(s.suspects, bad)...) // their proofs need only one run
+}
+
+// postpone moves the tries to the end that will probably repeat some damage: those at the same request, and at the same link of a
+// worker, whose job mostly fails as a whole.
+func (s *CallSweep) postpone(damaged []*callTry) {
+	for _, d := range damaged {
+		for _, t := range s.waiting {
+			if t.route == d.route && (t.request == d.request || t.isOfWorker && t.link == d.link) {
+				t.rank += maxRunFaults
+			}
+		}
+	}
+	s.putBack(nil)
 }
 
 func (s *CallSweep) addGroups(groups ...[]*callTry) {

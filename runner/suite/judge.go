@@ -3,7 +3,6 @@ package suite
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/history"
@@ -30,6 +29,7 @@ type verdict struct {
 	effect     history.Effect
 	isDoubled  bool // only the retry has stored its rows twice
 	awaitsWork bool // a request that follows the response has not come
+	atProvider bool
 	isProven   bool
 }
 
@@ -38,7 +38,7 @@ func (a attempts) judge(variants []*variant, found effects.Changes, delivered []
 	if len(variants) == 0 {
 		return verdict{result: history.CallClean}
 	}
-	order := []history.CallResult{history.CallClean, history.CallExcused, history.CallDeviant, history.CallDamaged, history.CallRefused}
+	order := []history.CallResult{history.CallClean, history.CallExcused, history.CallRepeated, history.CallDeviant, history.CallDamaged, history.CallRefused}
 	verdicts := each.Map(variants, func(v *variant) verdict { return a.judgeAs(v, found, delivered) })
 	return slices.MinFunc(verdicts, func(x, y verdict) int { return slices.Index(order, x.result) - slices.Index(order, y.result) })
 }
@@ -51,7 +51,9 @@ func (a attempts) judgeAs(v *variant, found effects.Changes, delivered []request
 		whole = v.usual.Effect(found, true)
 	}
 	wasStored := a.isRetried && a.hadStoredAll(v, hasRows) && !lacksOtherWrite(v, delivered)
-	result := verdict{result: history.CallClean, difference: differingRequests(v, delivered)}
+	repeated, missing := repeatedWrites(v, delivered), missingRequests(v, delivered)
+	result := verdict{result: history.CallClean, difference: describeRequests("with a second ", repeated) + describeRequests("without ", missing)}
+	result.atProvider = slices.ContainsFunc(slices.Concat(repeated, missing), request.changesProvider)
 	if isAnswered {
 		result.awaitsWork = !hasLateWrites(v, delivered)
 	}
@@ -72,6 +74,8 @@ func (a attempts) judgeAs(v *variant, found effects.Changes, delivered []request
 		result.difference = fmt.Sprint(result.effect.Kind(), " ", result.effect.Damage)
 	case !isAnswered:
 		result = verdict{result: history.CallRefused, difference: fmt.Sprint("status ", a.last.status)}
+	case !a.isRetried && len(repeated) > 0 && len(missing) == 0 && result.effect.Kind() == "" && a.last.status == v.status():
+		result.result = history.CallRepeated
 	case result.difference != "" || result.effect.Kind() != "" || a.last.status != v.status():
 		result.result = history.CallDeviant
 		result.difference = fmt.Sprint("status ", a.last.status, " ", describeEffect(result.effect), result.difference)
@@ -126,17 +130,21 @@ func repeatedWrites(v *variant, delivered []request) []request {
 	})
 }
 
-// differingRequests names the first request that has come too often, and the first one that has never reached its server.
-func differingRequests(v *variant, delivered []request) string {
-	var parts []string
-	if repeated := repeatedWrites(v, delivered); len(repeated) > 0 {
-		parts = append(parts, fmt.Sprint("with a second ", repeated[0]))
+// missingRequests returns those that each recorded call has sent, and that have never reached their servers.
+func missingRequests(v *variant, delivered []request) []request {
+	return each.Filter(v.calls[0].Requests, func(q request) bool {
+		least, _ := v.counts(q)
+		return least > 0 && countOf(q, delivered) == 0
+	})
+}
+
+// describeRequests names the last change at a provider, which completes a dialog such as that of SMTP, or else the first request.
+func describeRequests(prefix string, all []request) string {
+	if atProvider := each.Filter(all, request.changesProvider); len(atProvider) > 0 {
+		all = atProvider[len(atProvider)-1:]
 	}
-	for _, q := range v.calls[0].Requests {
-		if least, _ := v.counts(q); least > 0 && countOf(q, delivered) == 0 {
-			parts = append(parts, fmt.Sprint("without ", q))
-			break
-		}
+	if len(all) == 0 {
+		return ""
 	}
-	return strings.Join(parts, ", ")
+	return fmt.Sprint(prefix, all[0], " ")
 }

@@ -22,7 +22,7 @@ const blockedTime = 200 * time.Millisecond
 func (v *variant) raceHold() *Hold {
 	c := v.calls[0]
 	requests := each.Map(c.Requests[:c.Prompt], func(q request) Hold { return Hold{From: q.From, To: q.To, Name: q.Name, IsRead: q.IsRead} })
-	if v.usual == nil || c.IsRead || (response{status: c.Status}).isError() {
+	if v.usual == nil || c.IsRead || v.isError() {
 		return nil
 	}
 	if made, _ := v.usual.Stored(c.Changes); made == 0 {

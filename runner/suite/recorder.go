@@ -4,6 +4,7 @@ import (
 	"sync"
 	"time"
 
+	"chaosctl/cluster/sqlstate"
 	"chaosctl/faults/proxy"
 	"chaosctl/internal/stdlib/each"
 	"chaosctl/internal/stdlib/wait"
@@ -26,9 +27,15 @@ func (r *Run) watchIdle() {
 	rec := &r.recorder
 	rec.lags = map[string]time.Duration{}
 	rec.links = map[request]proxy.Link{}
-	before := r.Read(r.ctx)
-	began := time.Now()
-	wait.Sleep(r.ctx, timerTime)
+	var before *sqlstate.Sample
+	var began time.Time
+	for range 2 { // the first period may have the end of a start
+		before = r.Read(r.ctx)
+		began = time.Now()
+		if !wait.Sleep(r.ctx, timerTime) || len(r.requestsSince(began)) == 0 {
+			break
+		}
+	}
 	for _, s := range r.requestsSince(time.Time{}) {
 		isPoll := s.Sent.After(began) && !s.Ended.IsZero()
 		if isPoll || s.Ended.IsZero() {

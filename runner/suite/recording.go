@@ -45,6 +45,7 @@ type recordedCall struct {
 type request struct {
 	From, To, Name string
 	IsRead         bool
+	IsExternal     bool // its server is a provider
 	IsSQL          bool // the comparison of rows shows its effect
 }
 
@@ -53,6 +54,8 @@ func (r request) String() string {
 }
 
 func (r request) isInsert() bool { return r.IsSQL && strings.HasPrefix(r.Name, "INSERT") }
+
+func (r request) changesProvider() bool { return r.IsExternal && !r.IsRead }
 
 // covers allows for names that get more general during a run.
 func (r request) covers(other request) bool {
@@ -72,9 +75,7 @@ type variant struct {
 
 func (v *variant) status() int { return v.calls[0].Status }
 
-func (v *variant) has(r request) bool {
-	return slices.ContainsFunc(v.calls, func(c recordedCall) bool { return countOf(r, c.Requests) > 0 })
-}
+func (v *variant) isError() bool { return response{status: v.status()}.isError() }
 
 // counts returns how often a call sends a request, at least and at most.
 func (v *variant) counts(r request) (least, most int) {

@@ -115,7 +115,7 @@ func (r *Run) release() { <-r.turn }
 func (r *Run) result(tests Tests) Result {
 	result := Result{Suite: history.Suite{Calls: r.calls, Tries: r.results, Notes: r.notes}, Effects: r.effects, Tests: tests}
 	for _, t := range r.Tries {
-		if t.misses > 0 && !t.hasHit {
+		if t.misses > 0 && t.hits == 0 {
 			result.Missed = append(result.Missed, t.Window)
 		}
 	}
@@ -263,7 +263,7 @@ func (r *Run) requestsSince(since time.Time) (all []sent) {
 	for _, l := range r.Proxy.LogSince(since) {
 		from := r.Roles.Of(l.From)
 		to := r.Roles.Of(l.To)
-		q := request{From: from.Name, To: to.Name, Name: l.Name, IsRead: l.IsRead, IsSQL: slices.Contains(r.SQLNodes, l.To)}
+		q := request{From: from.Name, To: to.Name, Name: l.Name, IsRead: l.IsRead, IsExternal: to.External, IsSQL: slices.Contains(r.SQLNodes, l.To)}
 		if !from.CanReplace(to) && !slices.Contains(background, q) {
 			all = append(all, sent{q, l})
 		}

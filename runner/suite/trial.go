@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"chaosctl/cluster/sqlstate"
@@ -18,6 +19,8 @@ import (
 const (
 	// maxMisses is the number of calls at which a fault waits for its request.
 	maxMisses = 3
+	// maxHits is the number of calls that a fault hits in its own run, if only a test can judge its effect.
+	maxHits = 3
 	// chainTime bounds the time for the faults that share a call, because its client has a timeout.
 	chainTime = 700 * time.Millisecond
 	// maxRetries allows for the connections that a fault has broken, which a pool finds one at a time.
@@ -36,7 +39,8 @@ type Try struct {
 	IsRace   bool
 
 	misses int
-	hasHit bool
+	hits   int
+	hasHit bool // and needs no further call
 }
 
 func (t *Try) isOver() bool { return t.hasHit || t.misses >= maxMisses }
@@ -54,6 +58,15 @@ func (t *Try) aim(v *variant) (_ request, isFound bool) {
 	return request{}, false
 }
 
+// awaitsSuccess reports whether a try should leave out a call that gets an error anyway. A declined order puts its stock back, and so
+// shows less than one that succeeds.
+func (r *Run) awaitsSuccess(t *Try, v *variant) bool {
+	return v.isError() && slices.ContainsFunc(r.Known.variants[t.Route], func(other *variant) bool {
+		_, isFound := t.aim(other)
+		return isFound && !other.isError()
+	})
+}
+
 // nextTry prefers the faults that leave no trace, because the same call can then take another one.
 func (r *Run) nextTry(route string, variants []*variant) (next *Try) {
 	for _, t := range r.Tries {
@@ -63,6 +76,7 @@ func (r *Run) nextTry(route string, variants []*variant) (next *Try) {
 		for _, v := range variants {
 			q, isFound := t.aim(v)
 			switch {
+			case r.awaitsSuccess(t, v):
 			case t.IsRace && v.raceHold() != nil, !t.IsRace && isFound && v.precedesWrites(q):
 				return t
 			case !t.IsRace && isFound && next == nil:
@@ -231,12 +245,17 @@ func (t *trial) patienceFor(variants []*variant) time.Duration {
 
 func (t *trial) add(try *Try, a attempts, v verdict) {
 	result := history.CallTry{
-		Window: try.Window, Route: try.Route, Status: a.first.status, Result: v.result, Difference: v.difference, IsProven: v.isProven,
+		Window: try.Window, Route: try.Route, Status: a.first.status, Result: v.result, Difference: strings.TrimSpace(v.difference),
+		AtProvider: v.atProvider, IsProven: v.isProven,
 	}
 	if a.isRetried {
 		result.Retry = a.last.status
 	}
-	t.results = append(t.results, result)
+	t.results = append(slices.DeleteFunc(t.results, func(earlier history.CallTry) bool { return earlier.Window == try.Window }), result)
+	try.hits++
+	if v.atProvider && !v.result.IsBad() && !t.Screens && try.hits < maxHits { // the test of this call may not look at that provider
+		try.hasHit = false
+	}
 	if v.effect.Kind() != "" && (v.isProven || len(v.effect.Damage) == 0 && !t.Screens) {
 		v.effect.Window = try.Window
 		t.effects = append(t.effects, v.effect)
