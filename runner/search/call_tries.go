@@ -59,7 +59,7 @@ func (s *CallSweep) addTries(routes []suite.Route) {
 		s.waiting = append(s.waiting, &callTry{
 			name: t.target(s.service).name + " in " + aim.operation,
 			text: s.write(t), route: aim.operation, request: aim.request, link: t.place.Link(), isRead: t.place.IsRead, rank: len(s.waiting),
-			isOfWorker: !s.isFromServer(t),
+			isOfWorker: !s.isFromServer(t), traces: t.outcome.traces(),
 		})
 	}
 	if len(s.waiting) == 0 {

@@ -2,6 +2,7 @@ package search
 
 import (
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -28,6 +29,7 @@ const (
 type callTry struct {
 	text, route, request, link string
 	name                       string // as that of a target
+	traces                     int    // of its outcome
 	isOfWorker                 bool
 	isRead                     bool
 	rank                       int
@@ -242,7 +244,7 @@ func (s *CallSweep) addScreening(hit []*callTry, results map[*callTry]history.Ca
 	switch {
 	case !r.Suite.Suspected && r.Verdict != metrics.Fail:
 		for _, t := range having(history.CallRepeated, history.CallDeviant) { // other tests of its route may look at the provider
-			if name := t.route + ": " + results[t].Difference; results[t].AtProvider && !s.isBegun[name] {
+			if name := fmt.Sprint(t.route, results[t].Difference, t.link, t.traces); results[t].AtProvider && !s.isBegun[name] {
 				s.isBegun[name] = true
 				s.addGroups([]*callTry{t})
 			}
