@@ -28,7 +28,7 @@ const (
 // reproducers and workers like any var, without its credentials.
 func addTestCommand(d *Definition, set map[string]string) {
 	folder, isGiven := set[system.TestFolder]
-	if !isGiven {
+	if _, isOwnVar := d.Vars[system.TestFolder]; !isGiven || isOwnVar {
 		return
 	}
 	d.hasTestCommand = true

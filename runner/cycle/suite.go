@@ -224,4 +224,4 @@ func (s *suiteStage) HasCrashed() (has bool) {
 // IsOverdue implements suite.Service.
 func (s *suiteStage) IsOverdue() bool { return s.plan.isOverdue() }
 
-func (t *Try) runsSuite() bool { return t.Workload.Name == history.Calls }
+func (t *Try) runsSuite() bool { return t.Workload.Name == history.Calls && !t.hasOperations() }

@@ -47,7 +47,7 @@ func sweepCalls(t *testing.T, guilty string, result history.CallResult, breaksTe
 
 func recordedSuite(t *testing.T) *profile.Profile {
 	t.Helper()
-	read := profile.Request{From: "api", To: "db", Name: "SELECT FROM orders", Protocol: "postgres", IsRead: true, Errors: "timeout"}
+	read := profile.Request{From: applicationRoles()[0].Name, To: "db", Name: "SELECT FROM orders", Protocol: "postgres", IsRead: true, Errors: "timeout"}
 	var calls []map[string]any
 	for i := range 8 {
 		requests := []map[string]any{{"From": read.From, "To": read.To, "Name": read.Name, "IsRead": true}}

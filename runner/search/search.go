@@ -41,8 +41,9 @@ type Settings struct {
 }
 
 const (
-	// OnlyCalls and AlsoCalls say whether other cycles follow the sweep of a suite.
+	// OnlyCalls makes the sweep of a suite the whole search.
 	OnlyCalls = "only"
+	// AlsoCalls lets other cycles follow it.
 	AlsoCalls = "also"
 	// LargeCluster is the smallest size with two different majorities.
 	LargeCluster = 5

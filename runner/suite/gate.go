@@ -110,8 +110,8 @@ func (c *call) send(ctx context.Context) response {
 	}
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	server := newCapture(conn)
-	_, _ = conn.Write(c.raw) // a server may respond before it has read all
-	head, err := http.ReadResponse(server.reader, c.request)
+	_, _ = conn.Write(c.raw)                                 // a server may respond before it has read all
+	head, err := http.ReadResponse(server.reader, c.request) //nolint:bodyclose // the connection is closed
 	for err == nil && head.StatusCode < http.StatusOK && head.StatusCode != http.StatusSwitchingProtocols {
 		server.take()
 		head, err = http.ReadResponse(server.reader, c.request) //nolint:bodyclose // the connection is closed
@@ -135,7 +135,7 @@ func (c *call) send(ctx context.Context) response {
 
 // serve passes the calls on a connection to a function, and its responses back. Other protocols pass unseen.
 func serve(ctx context.Context, conn *net.TCPConn, dial dialFunc, handle func(*call) response) {
-	defer conn.Close()
+	defer func() { _ = conn.Close() }()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	client := newCapture(conn)
 	server, err := dial(ctx)

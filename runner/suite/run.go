@@ -58,7 +58,7 @@ type Config struct {
 type Run struct {
 	Config
 
-	ctx  context.Context // ends when the rest of the suite is of no use
+	ctx  context.Context //nolint:containedctx // calls come from the gate; it ends when the rest of the suite is of no use
 	end  context.CancelFunc
 	turn chan struct{} // has a value while a call runs; it guards the fields below
 

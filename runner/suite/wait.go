@@ -19,16 +19,15 @@ const (
 	maxQuietPeriods = 4
 )
 
-// await polls a condition, and reports whether it has come true in time.
-func (r *Run) await(limit time.Duration, isDone func() bool) bool {
+// await polls a condition, for a time at most.
+func (r *Run) await(limit time.Duration, isDone func() bool) {
 	const longestPause = 250 * time.Millisecond
 	for began := time.Now(); !isDone(); {
 		waited := time.Since(began)
 		if waited >= limit || r.HasCrashed() || !wait.Sleep(r.ctx, min(max(briefQuiet/3, waited/8), longestPause, limit-waited)) {
-			return false
+			return
 		}
 	}
-	return true
 }
 
 // settle waits until the requests since a time have ended, and no new one has come for a while. It returns the time of the last one.

@@ -10,7 +10,7 @@ import (
 // The names that were built in later. TestNewBuiltinsGiveWay in the package catalog finds a missing one.
 const (
 	Faults    Except = "crash_at replace_member server_error"
-	Workloads Except = "operations drivers watch lock large-values"
+	Workloads Except = "operations drivers calls watch lock large-values"
 	Checkers  Except = "operations_accepted offset_conflicts earlier_keys version_regression version_divergence service_assertions wrong_responses " +
 		"watch_phantoms watch_repeats watch_agreement watch_order watch_progress watch_gaps lock_exclusion lock_renewal lock_tokens lock_expiry " +
 		"all_or_nothing provider_duplicates"
