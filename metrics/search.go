@@ -63,6 +63,7 @@ const maxBehaviours = 20_000
 // searchCounter summarizes generated cycles, in any order.
 type searchCounter struct {
 	hasSearched bool // a cycle repeats no failure
+	suiteRuns   int  // cycles of the workload history.Calls
 	starts      []time.Time
 	clusters    int
 	tested      int // cycles that are not idle
@@ -81,6 +82,7 @@ func (c *searchCounter) add(r Record) {
 	}
 	c.hasSearched = c.hasSearched || r.Purpose == ""
 	c.starts = append(c.starts, r.StartedAt)
+	c.suiteRuns += countIf(r.Suite != nil)
 	c.clusters += countIf(len(r.PrecededBy) == 0)
 	c.tested += countIf(!r.isIdle() && !r.Control)
 	c.targets.add(r)
@@ -119,6 +121,10 @@ func (c *searchCounter) isSearch(facts CampaignInfo) bool {
 func (c *searchCounter) summarize(s *Summary, facts CampaignInfo) {
 	if len(c.starts) == 0 || !c.isSearch(facts) {
 		return
+	}
+	if c.suiteRuns == len(c.starts) { // more time would not have brought the other faults
+		facts.Offered = nil
+		facts.Trusted = nil
 	}
 	s.Search = &SearchSummary{Clusters: c.clusters, Behaviours: len(c.first), Kinds: []KindCount{}, Files: []string{}, Without: facts.Without}
 	s.Search.Targets = c.targets.summary()
