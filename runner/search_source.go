@@ -237,7 +237,7 @@ func (s *searchSource) add(r *metrics.Record) {
 
 func (s *searchSource) report(facts *metrics.CampaignInfo) {
 	s.reportCalls(facts)
-	if s.plan.Search.Replayed == nil && !s.hasOnlyCalls() {
+	if s.plan.Search.Replayed == nil {
 		facts.Offered = s.plan.Faults
 		facts.Without = s.plan.Search.Without
 		facts.Trusted = s.plan.Search.Trusted

@@ -19,7 +19,7 @@ const (
 	sdkAttempts = 3
 )
 
-func (*CallSweep) targetsOf(tries []*callTry) []string {
+func targetNames(tries []*callTry) []string {
 	return each.Map(tries, func(t *callTry) string { return t.name })
 }
 

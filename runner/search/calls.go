@@ -36,6 +36,7 @@ type callTry struct {
 	misses                     int    // runs in which it has waited for its request in vain
 	suspicion                  string // the route and the difference, once it needs a proof
 	isBad                      bool   // that difference would fail by itself
+	mayBreakTest               bool   // its last run had a failed test that no suspect explains
 }
 
 // CallSweep writes the cycles that sweep the calls of a suite. Each is one run on a new cluster.
@@ -59,6 +60,7 @@ type CallSweep struct {
 	open     map[int][]*callTry // by the number of the cycle
 
 	isBegun   map[string]bool // by suspicion and link: a proof has begun
+	isSingled map[string]bool // by route and outcome at a provider: its run without other faults is planned
 	hasFailed map[string]bool // by suspicion: it has failed the campaign
 	undecided int
 }
@@ -66,7 +68,8 @@ type CallSweep struct {
 // Calls returns the sweep of the calls.
 func (g *Generator) Calls() *CallSweep {
 	return &CallSweep{
-		service: g.service, calls: map[string]int{}, open: map[int][]*callTry{}, isBegun: map[string]bool{}, hasFailed: map[string]bool{},
+		service: g.service, calls: map[string]int{}, open: map[int][]*callTry{},
+		isBegun: map[string]bool{}, isSingled: map[string]bool{}, hasFailed: map[string]bool{},
 	}
 }
 
@@ -78,7 +81,7 @@ func (s *CallSweep) Next(number int, onlyProofs bool) (_ Cycle, recordings json.
 		s.open[number] = nil
 		return Cycle{Schedule: formatRound(nil) + " " + options, Observes: profile.Operations}, nil, true
 	}
-	tries := s.take(&s.suspects, 1, s.isFresh)
+	tries := takeTries(&s.suspects, 1, s.isFresh)
 	if len(tries) == 0 && !onlyProofs {
 		tries = s.nextScreening()
 	}
@@ -112,10 +115,10 @@ func (s *CallSweep) nextScreening() []*callTry {
 		}
 		return t.isRead || changes[t.route] <= s.calls[t.route]+spareChanges
 	}
-	if tries := s.take(&s.waiting, maxRunFaults, hasRoom); len(tries) > 0 {
+	if tries := takeTries(&s.waiting, maxRunFaults, hasRoom); len(tries) > 0 {
 		return tries
 	}
-	if tries := s.take(&s.races, maxRunFaults, func(*callTry) bool { return true }); len(tries) > 0 {
+	if tries := takeTries(&s.races, maxRunFaults, func(*callTry) bool { return true }); len(tries) > 0 {
 		return tries
 	}
 	if len(s.groups) > 0 {
@@ -123,11 +126,11 @@ func (s *CallSweep) nextScreening() []*callTry {
 		s.groups = s.groups[1:]
 		return group
 	}
-	return s.take(&s.suspects, 1, s.isOpen)
+	return takeTries(&s.suspects, 1, s.isOpen)
 }
 
-// take removes the first tries that are wanted from a list.
-func (*CallSweep) take(list *[]*callTry, most int, isWanted func(*callTry) bool) (taken []*callTry) {
+// takeTries removes the first tries that are wanted from a list.
+func takeTries(list *[]*callTry, most int, isWanted func(*callTry) bool) (taken []*callTry) {
 	*list = slices.DeleteFunc(*list, func(t *callTry) bool {
 		if len(taken) == most || !isWanted(t) {
 			return false
@@ -149,7 +152,7 @@ func (s *CallSweep) Learn(r *metrics.Record) bool {
 	case r.Suite == nil:
 		s.undecided += each.Count(tries, func(t *callTry) bool { return t.suspicion != "" })
 	default:
-		r.Targets.Tried = s.targetsOf(s.addRun(*r, tries))
+		r.Targets.Tried = targetNames(s.addRun(*r, tries))
 	}
 	return isOpen
 }
@@ -174,7 +177,7 @@ func (s *CallSweep) addRecording(r *metrics.Record) {
 	if len(s.recordings) == suite.Recordings {
 		s.encoded, _ = json.Marshal(s.recordings) // they have come as JSON
 		s.addTries(suite.Learn(s.recordings, false).Routes())
-		r.Targets.Seen = s.targetsOf(s.waiting)
+		r.Targets.Seen = targetNames(s.waiting)
 	}
 }
 
@@ -189,6 +192,7 @@ func (s *CallSweep) addRun(r metrics.Record, tries []*callTry) (hit []*callTry) 
 		}
 		if i := slices.IndexFunc(r.Suite.Tries, func(result history.CallTry) bool { return result.Window == window }); i >= 0 {
 			results[t] = r.Suite.Tries[i]
+			t.mayBreakTest = false
 			hit = append(hit, t)
 		} else if t.misses < maxMisses && len(r.Suite.Tries)+len(r.Suite.Missed) > 0 {
 			rest = append(rest, t)
@@ -244,18 +248,20 @@ func (s *CallSweep) addScreening(hit []*callTry, results map[*callTry]history.Ca
 	switch {
 	case !r.Suite.Suspected && r.Verdict != metrics.Fail:
 		for _, t := range having(history.CallRepeated, history.CallDeviant) { // other tests of its route may look at the provider
-			if name := fmt.Sprint(t.route, results[t].Difference, t.link, t.traces); results[t].AtProvider && !s.isBegun[name] {
-				s.isBegun[name] = true
+			if name := fmt.Sprint(t.route, results[t].Difference, t.link, t.traces); results[t].AtProvider && !s.isSingled[name] {
+				s.isSingled[name] = true
 				s.addGroups([]*callTry{t})
 			}
 		}
 	case isExplained && len(deviants) > fewDeviants: // one run clears them all if their tests pass
+		accuse(deviants)
 		s.groups = slices.Insert(s.groups, 0, deviants)
 		s.addGroups(unjudged)
 	case isExplained || len(deviants) > 0:
 		suspects = append(suspects, deviants...)
 		s.addGroups(unjudged)
 	default:
+		accuse(unjudged)
 		s.addGroups(unjudged[:len(unjudged)/2], unjudged[len(unjudged)/2:])
 	}
 	for _, t := range suspects {
@@ -265,6 +271,13 @@ func (s *CallSweep) addScreening(hit []*callTry, results map[*callTry]history.Ca
 	s.suspects = append(s.suspects, suspects...)
 	bad := each.Filter(s.suspects, func(t *callTry) bool { return t.isBad })
 	s.suspects = append(bad, each.Without(s.suspects, bad)...) // their proofs need only one run
+}
+
+// accuse keeps the campaign from passing until each of the tries has run again.
+func accuse(tries []*callTry) {
+	for _, t := range tries {
+		t.mayBreakTest = true
+	}
 }
 
 // postpone moves the tries to the end that will probably repeat some damage: those at the same request, and at the same link of a
@@ -310,11 +323,14 @@ func (s *CallSweep) Problem() string {
 	return s.problem
 }
 
-// Undecided counts the differences that may be failures, and have not had their proof.
+// Undecided counts the differences that may be failures and have not had their proof, and the faults that may have broken a test.
 func (s *CallSweep) Undecided() int {
 	left := each.Filter(s.suspects, func(t *callTry) bool { return s.isFresh(t) || t.isBad && s.isOpen(t) })
+	queued := slices.Concat(s.waiting, s.races, slices.Concat(s.groups...))
 	for _, tries := range s.open { // the end of the search has cut them off
+		queued = append(queued, tries...)
 		left = append(left, each.Filter(tries, func(t *callTry) bool { return t.suspicion != "" && !s.hasFailed[t.suspicion] })...)
 	}
-	return s.undecided + len(each.Unique(each.Map(left, func(t *callTry) string { return t.suspicion })))
+	accused := each.Count(queued, func(t *callTry) bool { return t.mayBreakTest })
+	return s.undecided + accused + len(each.Unique(each.Map(left, func(t *callTry) string { return t.suspicion })))
 }

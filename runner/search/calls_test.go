@@ -79,3 +79,11 @@ func TestDamageWithoutItsProofStaysUndecided(t *testing.T) {
 		t.Errorf("got %d", sweep.Undecided())
 	}
 }
+
+func TestFailedTestWithoutItsFaultStaysUndecided(t *testing.T) {
+	for runs, isUndecided := range map[int]bool{3: true, 4: true, 100: false} {
+		if _, sweep := sweepCalls(t, "GET /c", history.CallClean, true, runs); (sweep.Undecided() > 0) != isUndecided {
+			t.Errorf("after %d runs: got %d", runs, sweep.Undecided())
+		}
+	}
+}
