@@ -23,7 +23,7 @@ func TestDocsHaveValidDescriptions(t *testing.T) {
 	project, blocks := os.DirFS(".."), 0
 	for _, root := range []string{"README.md", "docs", "examples"} {
 		err := fs.WalkDir(project, root, func(path string, _ fs.DirEntry, err error) error {
-			if err != nil || filepath.Ext(path) != ".md" || strings.HasPrefix(path, "docs/server/") {
+			if err != nil || filepath.Ext(path) != ".md" {
 				return err
 			}
 			page, err := fs.ReadFile(project, path)

@@ -1,4 +1,4 @@
-# Measures chaosctl and the memory server. docs/project/benchmarks.md and docs/server/benchmarks.md have the results.
+# Measures chaosctl and the memory server. docs/project/benchmarks.md and server/docs/benchmarks.md have the results.
 
 # Run the benchmarks of all packages.
 .PHONY: bench

@@ -9,7 +9,7 @@ SHARED := crontab prometheus/chaosctl.rules.yml grafana/chaosctl.json
 
 # The manual and the examples go to share/doc/chaosctl under the same paths, so that their links work and the help can name them.
 MANUAL = README.md CHANGELOG.md SECURITY.md CONTRIBUTING.md LICENSE \
-	$(shell find docs examples \( -name runs -o -name '.*' -o -name __pycache__ -o -name '*.tar' \) -prune -o -type f -print)
+	$(shell find docs server/docs examples \( -name runs -o -name '.*' -o -name __pycache__ -o -name '*.tar' \) -prune -o -type f -print)
 
 INSTALLED = $(addprefix share/doc/chaosctl/,$(MANUAL)) $(addprefix share/chaosctl/,$(notdir $(SHARED))) share/doc/chaosctl/copyright \
 	lib/systemd/system/chaosctl.service lib/systemd/system/chaosctl.timer $(foreach program,chaosctl ai-memory, \

@@ -20,7 +20,7 @@ type CycleOutage struct {
 	Outage
 	Fault string `json:"fault"` // the FaultSpec of its FaultSummary
 	Cycle int    `json:"cycle"`
-	// Retried means that the faults of the cycle lasted longer than their parameters say: see docs/adr/0005-retried-cycles.md.
+	// Retried means that the faults of the cycle lasted longer than their parameters say: see docs/contributing/adr/0005-retried-cycles.md.
 	Retried bool `json:"retried,omitempty"`
 }
 

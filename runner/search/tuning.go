@@ -59,7 +59,7 @@ type Tuning struct {
 	RepeatedBurst int `json:"repeated_burst"`
 }
 
-// defaultTuning follows the real bugs that each activity finds. docs/internals/search.md has the reasons.
+// defaultTuning follows the real bugs that each activity finds. docs/contributing/search.md has the reasons.
 func defaultTuning() Tuning {
 	return Tuning{
 		Shares: map[string]float64{

@@ -4,7 +4,7 @@
 // attributes, or the entry of a directory. A sync drops what was saved, and a power cut puts it back. So a change that no call explains
 // is kept, and the cut names its file.
 //
-// The rules, and the file systems that behave so, are in docs/internals/disks.md.
+// The rules, and the file systems that behave so, are in docs/contributing/disks.md.
 package durable
 
 import (

@@ -129,7 +129,7 @@ func rankOf(all []candidate, one int) int {
 }
 
 // TestRankIsBounded checks how far priority, recency and all boosts together move a memory, as documented in
-// docs/server/search.md.
+// server/docs/search.md.
 func TestRankIsBounded(t *testing.T) {
 	t.Parallel()
 	r := rand.New(rand.NewPCG(1, 1)) //nolint:gosec // reproducible

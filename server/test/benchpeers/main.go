@@ -1,5 +1,5 @@
 // Command benchpeers compares the memory server with etcd, Redis and PostgreSQL on this machine, and measures how
-// fast its nodes catch up. docs/server/benchmarks.md describes what is measured.
+// fast its nodes catch up. server/docs/benchmarks.md describes what is measured.
 package main
 
 import (

@@ -5,7 +5,7 @@ package contract
 import "fmt"
 
 // cliDeviations returns functions that turn a recorded step into the wanted one, for each step from which ai-memory
-// deviates on purpose. docs/server/compatibility.md has the reasons.
+// deviates on purpose. server/docs/compatibility.md has the reasons.
 func cliDeviations() map[string]func(s *cliStep) {
 	unchanged := func(*cliStep) {} // a defect that ai-memory has as well
 	stdout := func(s *cliStep) map[string]any { return s.Stdout.(map[string]any) }

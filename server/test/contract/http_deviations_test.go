@@ -5,7 +5,7 @@ package contract
 import "net/http"
 
 // httpDeviations returns functions that turn a recorded exchange into the wanted one, for each exchange from which
-// ai-memory deviates on purpose. docs/server/compatibility.md has the reasons.
+// ai-memory deviates on purpose. server/docs/compatibility.md has the reasons.
 func httpDeviations() map[string]func(e *httpExchange) {
 	countIsOne := func(e *httpExchange) { e.Body = 1.0 }
 	return map[string]func(e *httpExchange){

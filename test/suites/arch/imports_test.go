@@ -10,7 +10,7 @@ func TestImports(t *testing.T) {
 	t.Parallel()
 	for _, p := range listPackages(t) {
 		if depthOf(slices.Concat(frameworkLayers(), serverLayers()), p.path()) < 0 {
-			t.Errorf("%s is in no layer: move it into one of the folders of docs/internals/architecture.md", p.path())
+			t.Errorf("%s is in no layer: move it into one of the folders of docs/contributing/architecture.md", p.path())
 		}
 		for i, path := range slices.Concat(p.Imports, p.TestImports, p.XTestImports) {
 			imported, isOwn := relative(path)
@@ -68,11 +68,11 @@ func TestNoFolderHasAThirdOfTheSource(t *testing.T) {
 
 func TestArchitectureShowsTheLayers(t *testing.T) {
 	t.Parallel()
-	rest := readFile(t, "../../../docs/internals/architecture.md")
+	rest := readFile(t, "../../../docs/contributing/architecture.md")
 	for _, l := range frameworkLayers() {
 		var found bool
 		if _, rest, found = strings.Cut(rest, "\n| `"+l.name+"`"); !found {
-			t.Fatalf("docs/internals/architecture.md lacks the layer %s, or has it in another place", l.name)
+			t.Fatalf("docs/contributing/architecture.md lacks the layer %s, or has it in another place", l.name)
 		}
 	}
 }

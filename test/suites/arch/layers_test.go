@@ -26,7 +26,7 @@ type layer struct {
 	packages
 }
 
-// frameworkLayers returns the top-level folders as docs/internals/architecture.md lists them, from the top.
+// frameworkLayers returns the top-level folders as docs/contributing/architecture.md lists them, from the top.
 func frameworkLayers() []layer {
 	return []layer{
 		{"test/", packages{"test", "server/test"}},

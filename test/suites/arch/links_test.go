@@ -24,10 +24,16 @@ func TestLinksLeadToFilesAndHeadings(t *testing.T) {
 
 func TestIndexHasEveryPage(t *testing.T) {
 	t.Parallel()
-	links := relativeLinks(t, "../../../docs/README.md")
-	for _, page := range trackedFiles(t, "docs/start", "docs/guides", "docs/reference", "docs/internals", "docs/contributing") {
-		if !slices.Contains(links, link{path: page}) {
-			t.Errorf("docs/README.md does not link to %s", page)
+	for index, folders := range map[string][]string{
+		"docs/README.md":        {"docs/start", "docs/guides", "docs/reference", "docs/project"},
+		"CONTRIBUTING.md":       {"docs/contributing", ":!docs/contributing/adr"},
+		"server/docs/README.md": {"server/docs", ":!server/docs/README.md"},
+	} {
+		links := relativeLinks(t, "../../../"+index)
+		for _, page := range trackedFiles(t, folders...) {
+			if !slices.Contains(links, link{path: page}) {
+				t.Errorf("%s does not link to %s", index, page)
+			}
 		}
 	}
 }
@@ -35,7 +41,7 @@ func TestIndexHasEveryPage(t *testing.T) {
 // TestSourceNamesExistingPages covers the help, the comments, and the files that init writes.
 func TestSourceNamesExistingPages(t *testing.T) {
 	t.Parallel()
-	mention := regexp.MustCompile(`(?:^|[\s"(])(docs/[\w/.-]+\.md)`)
+	mention := regexp.MustCompile(`(?:^|[\s"(])((?:server/)?docs/[\w/.-]+\.md)`)
 	for _, file := range trackedFiles(t, "*.go", "*.py", "*.yaml", "*.yml", "Makefile", "make", "deploy", ":!server/*_test.go") {
 		for _, match := range mention.FindAllStringSubmatch(readFile(t, file), -1) {
 			if _, err := os.Stat("../../../" + match[1]); err != nil {

@@ -277,7 +277,7 @@
     - [summary, "", "one line that explains the fault"]
     - [params, "", "parameters for `{{.Params.NAME}}`: each is its default, or has `default`, `values` and `help` as in [`vars`](#vars)"]
     - [weight, "`0`", "use in random schedules: `0` in turn with other faults, `1` also beside them, `2` also repeatedly on its own"]
-    - [targets, "", "where the [search](../internals/search.md) tries the fault, such as `role`, `disk`, `lease` or `link`"]
+    - [targets, "", "where the [search](../contributing/search.md) tries the fault, such as `role`, `disk`, `lease` or `link`"]
 
 - title: known
   path: known[]

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestKnownLimits runs the histories of "Known limits" in docs/server/replication.md. The checker must reject each of them. If one passes,
+// TestKnownLimits runs the histories of "Known limits" in server/docs/replication.md. The checker must reject each of them. If one passes,
 // move it to TestRareHistories and remove it from that page.
 func TestKnownLimits(t *testing.T) {
 	t.Parallel()

@@ -150,7 +150,7 @@ func TestUpdateFollowsRename(t *testing.T) {
 	} {
 		for _, writes := range []int{1, 2} {
 			if writes > 1 && (name == "renamed back" || name == "new title was used") {
-				continue // see "Known limits" in docs/server/replication.md
+				continue // see "Known limits" in server/docs/replication.md
 			}
 			t.Run(fmt.Sprintf("%s, %d of 4", name, writes), func(t *testing.T) {
 				t.Parallel()

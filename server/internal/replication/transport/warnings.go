@@ -10,7 +10,7 @@ import (
 // maxClockOffset is the difference to the cluster's clock from which on a node warns.
 const maxClockOffset = time.Second
 
-// warnings remembers what is wrong, so that each problem is logged once. docs/server/replication.md lists the remedies.
+// warnings remembers what is wrong, so that each problem is logged once. server/docs/replication.md lists the remedies.
 type warnings struct {
 	clockDiffers  bool
 	clockUnknown  bool

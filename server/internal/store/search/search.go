@@ -1,4 +1,4 @@
-// Package search finds the memories that match a query best in the full-text index of any store. docs/server/search.md describes
+// Package search finds the memories that match a query best in the full-text index of any store. server/docs/search.md describes
 // the ranking and the limits.
 package search
 
