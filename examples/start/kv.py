@@ -1,4 +1,4 @@
-"""A replicated key-value store, with the bug of docs/start/first-bug.md. Usage: kv.py [HOST:]PORT FOLDER PEERS
+"""A replicated key-value store, with the bug of docs/guides/describe.md. Usage: kv.py [HOST:]PORT FOLDER PEERS
 
 It guarantees that two nodes have a write when it returns 200.
 """

@@ -14,11 +14,11 @@ import (
 	"chaosctl/test/support/needs"
 )
 
-// TestFirstPages follows the README and the pages of docs/start as a reader would: it saves their files, and runs their commands.
+// TestFirstPages follows the README and the manual's walk-throughs as a reader would: it saves their files, and runs their commands.
 func TestFirstPages(t *testing.T) {
 	needs.Long(t)
 	t.Parallel()
-	for name, page := range map[string]string{"readme": "README.md", "first_bug": "docs/start/first-bug.md"} {
+	for name, page := range map[string]string{"readme": "README.md", "first_bug": "docs/guides/describe.md"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r := newReader(t, ordinaryUser())
@@ -27,12 +27,6 @@ func TestFirstPages(t *testing.T) {
 			r.follow(t, page)
 		})
 	}
-	t.Run("your_service", func(t *testing.T) {
-		t.Parallel()
-		r := newReader(t, ordinaryUser())
-		r.copyExample(t, "start", ".")
-		r.follow(t, "docs/start/your-service.md")
-	})
 	t.Run("compose", func(t *testing.T) {
 		t.Parallel()
 		needRoot(t)
@@ -57,7 +51,7 @@ func TestFirstPages(t *testing.T) {
 func TestFirstBugShowsItsDescription(t *testing.T) {
 	t.Parallel()
 	description := string(fileContent(t, "../../../examples/start/kv.yaml"))
-	if !strings.Contains(string(fileContent(t, "../../../docs/start/first-bug.md")), "```yaml\n"+description+"```") {
+	if !strings.Contains(string(fileContent(t, "../../../docs/guides/describe.md")), "```yaml\n"+description+"```") {
 		t.Errorf("the page does not show:\n%s", description)
 	}
 }
