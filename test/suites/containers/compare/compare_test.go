@@ -11,13 +11,13 @@ import (
 )
 
 func TestKnownDifferencesAreDocumented(t *testing.T) {
-	page, err := os.ReadFile("../../../../docs/reference/compose.md")
+	page, err := os.ReadFile("../../../../docs/reference/containers.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, known := range knownDifferences() {
 		if !strings.Contains(string(page), "**"+known.name+".**") {
-			t.Errorf("docs/reference/compose.md does not list %q", known.name)
+			t.Errorf("docs/reference/containers.md does not list %q", known.name)
 		}
 	}
 }

@@ -2,7 +2,7 @@ package main
 
 import "regexp"
 
-// knownDifference is a difference that docs/reference/compose.md lists.
+// knownDifference is a difference that docs/reference/containers.md lists.
 type knownDifference struct {
 	name    string // in bold on that page
 	pattern string // for difference.String, after the service; it pins the values, so that it hides nothing else
