@@ -116,8 +116,11 @@ type Node struct {
 }
 
 // Operation is an HTTP request, a command or a method of the persistent client, and the meaning of its responses. It has a field for
-// each key in docs/reference/requests.md, such as Request, Headers, Body, Command, Timeout, OK, NotFound, Expect and Result.
+// each key in docs/reference/keys.md#requests, such as Request, Headers, Body, Command, Timeout, OK, NotFound, Expect and Result.
 type Operation request.Spec
+
+// RequestTables returns the keys and the places of requests, for the generator of the reference.
+func RequestTables() ([]request.Key, []request.Rules) { return request.Keys(), request.Places() }
 
 // setText implements shortForm.
 func (o *Operation) setText(text string) { *o = Operation(request.FromText(text)) }

@@ -24,8 +24,6 @@ import (
 	"chaosctl/internal/stdlib/wait"
 )
 
-//go:generate go run ./mkreference ../../../docs/reference/requests.md
-
 // Request is a compiled request. It is immutable.
 type Request struct {
 	path  string

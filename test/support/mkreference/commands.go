@@ -1,24 +1,29 @@
 package main
 
 import (
-	"cmp"
-	"maps"
-	"slices"
+	"regexp"
 	"strings"
 
-	"chaosctl/cluster/system/guarantee"
 	"chaosctl/cmd/cli"
-	"chaosctl/internal/cli/appdoc"
 	"chaosctl/internal/stdlib/each"
 	"chaosctl/runner"
 )
 
-// mainCommand explains the flags that it shares with other commands.
-const mainCommand = "run"
+const commandsIntro = "This page is generated from the code. `chaosctl help COMMAND` prints the same in a terminal, with examples.\n" +
+	"A flag that several commands share is explained once. A command lists only those exit statuses that differ from these:"
+
+// The parts of a command's help that the page leaves out, or states once.
+var (
+	examples       = regexp.MustCompile(`(?s)EXAMPLES\n.*?(\n\n|$)`)
+	exitStatuses   = regexp.MustCompile(`(?s)EXIT STATUS\n(.*?)(\n\n|$)`)
+	columnGap      = regexp.MustCompile(`\s{2,}`)
+	commonStatuses = []string{"2 usage error", "4 refused, nothing was started", "5 a fault may still be active", "130, 143 interrupted"}
+)
 
 func commandsPage(r runner.Registry) string {
-	p, commands := newPage("Commands and flags"), cli.Help(r)
-	p.blockf("This page is generated from the code. `chaosctl help COMMAND` prints the same in a terminal.")
+	p := newPage("Commands and flags")
+	commands := cli.Help(r)
+	p.blockf("%s\n%s.", commandsIntro, strings.Join(commonStatuses, "; "))
 	var groups [][]string
 	for i, c := range commands {
 		if i == 0 || commands[i-1].Group != c.Group {
@@ -28,58 +33,28 @@ func commandsPage(r runner.Registry) string {
 		}
 	}
 	p.table(groups, "group", "commands")
-	owners := flagOwners(commands)
-	for _, c := range commands {
-		p.command(c, owners)
-	}
-	p.guarantees()
+	p.entries(each.Map(commands, commandEntry), "run")
 	return p.String()
 }
 
-// flagOwners returns the one command that explains each flag.
-func flagOwners(commands []cli.CommandHelp) map[appdoc.Item]string {
-	owners := map[appdoc.Item]string{}
-	for _, c := range commands {
-		for _, s := range c.Flags {
-			for _, flag := range s.Items {
-				if owners[flag] == "" || c.Name == mainCommand {
-					owners[flag] = c.Name
-				}
-			}
-		}
+func commandEntry(c cli.CommandHelp) entry {
+	e := entry{name: c.Name, text: sentence(c.Summary)}
+	if help := strings.TrimSpace(exitStatuses.ReplaceAllString(examples.ReplaceAllString(c.Description, ""), "")); help != "" {
+		e.text += "\n\n```text\n" + help + "\n```"
 	}
-	return owners
-}
-
-func (p *page) command(c cli.CommandHelp, owners map[appdoc.Item]string) {
-	p.blockf("## %s\n\n%s", c.Name, sentence(c.Summary))
-	if c.Description != "" {
-		p.blockf("```text\n%s\n```", c.Description)
+	if match := exitStatuses.FindStringSubmatch(c.Description); match != nil {
+		own := each.Without(columnGap.Split(strings.TrimSpace(match[1]), -1), commonStatuses)
+		e.text += "\n\nExit status: " + strings.Join(own, "; ") + "."
 	}
-	shared := map[string][]string{} // by owner
 	for _, s := range c.Flags {
-		var rows [][]string
+		if c.Name != "run" && c.Name != "crash-points" { // the others explain too few flags for groups
+			s.Title = ""
+		}
 		for _, flag := range s.Items {
-			switch name := strings.TrimSuffix(strings.Fields(flag.Name)[0], ","); {
-			case name == "--help":
-			case owners[flag] == c.Name:
-				rows = append(rows, []string{code(flag.Name), escape(flag.Text)})
-			default:
-				shared[owners[flag]] = append(shared[owners[flag]], code(name))
+			if name := strings.TrimSuffix(strings.Fields(flag.Name)[0], ","); name != "--help" {
+				e.options = append(e.options, option{group: s.Title, short: name, long: flag.Name, meaning: escape(flag.Text)})
 			}
 		}
-		p.table(rows, cmp.Or(s.Title, "flag"), "meaning")
 	}
-	for _, owner := range slices.Sorted(maps.Keys(shared)) {
-		p.blockf("As in %s: %s.", link(owner), strings.Join(shared[owner], ", "))
-	}
-}
-
-func (p *page) guarantees() {
-	p.blockf("## Guarantees")
-	p.blockf("`--guarantees` and the key `guarantees` of a [description](descriptions.md) take the same words, with hyphens or underscores.\n" +
-		"In the flag, a list of words replaces the guarantees of the system. `WORD=true` or `WORD=false` changes only that one.")
-	rows := each.Map(guarantee.Words(), func(word string) []string { return []string{code(word), guarantee.Meaning(word)} })
-	p.table(rows, "word", "meaning")
-	p.blockf("The keys `%s` take the values of a description, as in `consistency=linearizable`.", strings.Join(guarantee.Choices(), "`, `"))
+	return e
 }

@@ -110,8 +110,11 @@
 - title: guarantees
   path: guarantees
   intro: |
-    **The defaults count:** unless you say otherwise, an acknowledged write must be on the disks of a majority. `--guarantees` takes the same
-    words, except `copies` and `redelivery`. See [Verdicts](verdicts.md), and [Checkers](checkers.md) for what tests each guarantee.
+    **The defaults count:** unless you say otherwise, an acknowledged write must be on the disks of a majority. See
+    [Verdicts](verdicts.md), and [Checkers](checkers.md) for what tests each guarantee.
+
+    `--guarantees` takes the same words, with hyphens or underscores, except `copies` and `redelivery`. There, a list such as
+    `durable,converges` replaces the guarantees of the system. `synced=false` or `consistency=linearizable` changes only that one.
   keys:
     - [durable, "`true`", "an acknowledged change is never lost"]
     - [copies, "a majority; `1` if sharded, or in an application with several roles that hold data", "nodes that have a change when it is acknowledged; the flag is `--quorum`"]
@@ -184,7 +187,7 @@
 - title: operations
   path: operations.NAME
   intro: |
-    Each `operations.NAME` is a [request](requests.md) with a new `{{.Key}}` each time, and may also have these keys. See
+    Each `operations.NAME` is a [request](#requests) with a new `{{.Key}}` each time, and may also have these keys. See
     [Applications](applications.md).
   keys:
     - [steps, "", "up to 32 requests in place of one; the first failure ends them"]
@@ -196,7 +199,7 @@
 - title: invariants
   path: invariants.NAME
   intro: |
-    Each `invariants.NAME` is a [request](requests.md) whose `result` must be true, and may also have these keys. See
+    Each `invariants.NAME` is a [request](#requests) whose `result` must be true, and may also have these keys. See
     [Applications](applications.md).
   keys:
     - [when, "`always`", "`always` must hold even during faults; `eventually` within `--max-recovery` after the load"]
@@ -205,7 +208,7 @@
 
 - title: drivers
   path: drivers.NAME
-  intro: Each `drivers.NAME` is a [command](requests.md), and may also have this key. See [Drivers](drivers.md).
+  intro: Each `drivers.NAME` is a [command](#requests), and may also have this key. See [Drivers](drivers.md).
   keys:
     - [when, "must pass while service is owed", "`always` must pass even during faults; `eventually` does not run during the load"]
 

@@ -3,6 +3,8 @@ package main
 import (
 	"fmt"
 	"strings"
+
+	"chaosctl/internal/stdlib/each"
 )
 
 // page builds Markdown from blocks.
@@ -45,3 +47,11 @@ func code(text string) string {
 }
 
 func link(heading string) string { return "[" + heading + "](#" + heading + ")" }
+
+func prefixed[T ~string](prefix string, names []T) []string {
+	return each.Map(names, func(name T) string { return prefix + string(name) })
+}
+
+func codes[T ~string](prefix string, names []T) string {
+	return strings.Join(each.Map(prefixed(prefix, names), code), ", ")
+}
