@@ -1,14 +1,3 @@
-// Package chaos runs chaos campaigns: it starts a cluster, runs a workload, injects faults while requests are in flight, and checks
-// what was acknowledged. A Registry names the faults, systems, workloads, checkers and labs of a program. With Main, the program
-// has the whole command line of chaosctl:
-//
-//	func main() {
-//		r := chaos.Builtin()
-//		r.Faults = append(r.Faults, mydb.CorruptLog())
-//		os.Exit(chaos.Main(r))
-//	}
-//
-// Package chaostest runs campaigns in go test.
 package chaos
 
 import (

@@ -1,12 +1,3 @@
-// Package chaostest runs campaigns and conformance suites in go test. It needs no installed chaosctl: the test binary runs the cycles.
-//
-//	func TestMain(m *testing.M) { os.Exit(chaostest.Main(m, chaos.Builtin())) }
-//
-//	func TestFailover(t *testing.T) {
-//		chaostest.Run(t, chaos.Campaign{System: "etcd", Faults: []string{"kill(node=primary)"}, Cycles: 5})
-//	}
-//
-// A campaign without a seed takes it from the environment variable CHAOSTEST_SEED, or else a random one.
 package chaostest
 
 import (

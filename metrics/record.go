@@ -18,7 +18,7 @@ const Schema = storedfile.Schema
 // ErrSchema means that a record or a summary has an unknown schema or a newer format.
 var ErrSchema = storedfile.ErrUnsupported
 
-// Record is one line of chaos-report.jsonl: the result of one cycle. docs/reference/records.md describes the fields. The
+// Record is one line of chaos-report.jsonl: the result of one cycle. docs/reference/schemas describes the fields. The
 // first ten keys and their order are fixed, because programs for an earlier harness read them.
 type Record struct {
 	Cycle            int      `json:"cycle"`

@@ -9,7 +9,7 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// Summary is the result of a campaign, written to campaign-summary.json. docs/reference/records.md describes the fields.
+// Summary is the result of a campaign, written to campaign-summary.json. docs/reference/schemas describes the fields.
 type Summary struct {
 	CampaignID     string    `json:"campaign_id"`
 	AIMemoryGitRef string    `json:"ai_memory_git_ref"`

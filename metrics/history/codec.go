@@ -8,7 +8,7 @@ import (
 	"chaosctl/internal/input/storedfile"
 )
 
-// schema names the kind of file, which docs/reference/records.md describes.
+// schema names the kind of file, which docs/contributing/architecture.md describes.
 const schema = storedfile.HistorySchema
 
 // Errors of Decode.

@@ -1,7 +1,7 @@
 // Package fleet runs the shards of a campaign on workers, over NATS JetStream.
 //
 // Shards, results and files are in JetStream, in streams that belong to one campaign. Everything else is state that its owner repeats
-// every second over core NATS: a lost message does no harm, and Ctrl-C needs no leader. See docs/reference/workers.md.
+// every second over core NATS: a lost message does no harm, and Ctrl-C needs no leader. See docs/contributing/hosts.md.
 package fleet
 
 import (

@@ -41,15 +41,14 @@ func TestExtendingQuotesTheExamples(t *testing.T) {
 		t.Fatal(err)
 	}
 	goBlock := regexp.MustCompile("(?s)```go\n(.*?)```")
-	for _, page := range []string{"docs/guides/extending.md", "docs/reference/go-api.md"} {
-		blocks := goBlock.FindAllStringSubmatch(readFile(t, "../../../"+page), -1)
-		if len(blocks) == 0 {
-			t.Errorf("%s has no block of Go", page)
-		}
-		for _, block := range blocks {
-			if !strings.Contains(sources.String(), block[1]) {
-				t.Errorf("%s has code that is in no file of examples:\n%s", page, block[1])
-			}
+	const page = "docs/guides/extending.md"
+	blocks := goBlock.FindAllStringSubmatch(readFile(t, "../../../"+page), -1)
+	if len(blocks) == 0 {
+		t.Errorf("%s has no block of Go", page)
+	}
+	for _, block := range blocks {
+		if !strings.Contains(sources.String(), block[1]) {
+			t.Errorf("%s has code that is in no file of examples:\n%s", page, block[1])
 		}
 	}
 }
@@ -67,7 +66,8 @@ func TestExamplesUseTheDocumentedNames(t *testing.T) {
 	for _, used := range name.FindAllString(sources.String(), -1) {
 		isUsed[used] = true
 	}
-	for _, page := range trackedFiles(t, "README.md", "docs/start/*.md", "docs/guides/*.md", "docs/reference/*.md") {
+	pages := trackedFiles(t, "README.md", "docs/start/*.md", "docs/guides/*.md", "docs/reference/*.md", "doc.go", "chaostest/doc.go")
+	for _, page := range pages {
 		for _, documented := range name.FindAllString(readFile(t, page), -1) {
 			if !isUsed[documented] {
 				t.Errorf("%s mentions %s: use it in an example, or add it to examples/contract", page, documented)
