@@ -43,11 +43,11 @@ func HostErrors() []ErrorHelp {
 		Remedy: "Run as root, or allow user namespaces. Start a container with `--privileged`.",
 	}, {
 		Code: codeNoLab, Statuses: []int{exitRefused},
-		Cause:  "The lab cannot run or reach the nodes. For example, the login to a [host](hosts.md) failed. Without a sandbox, the service may be unable to share the network, or its port may be taken.",
+		Cause:  "The lab cannot run or reach the nodes. For example, the login to a [host](../guides/several-machines.md#run-the-nodes-on-other-hosts) failed. Without a sandbox, the service may be unable to share the network, or its port may be taken.",
 		Remedy: "Correct what the message names. `chaosctl doctor --hosts a,b,c` tries remote hosts without your service.",
 	}, {
 		Code: codeNoBinary, Statuses: []int{exitRefused},
-		Cause:  "The program of the service is missing or cannot run, or its [image](images.md) cannot be fetched or used.",
+		Cause:  "The program of the service is missing or cannot run, or its [image](containers.md) cannot be fetched or used.",
 		Remedy: "Build or install the program, or name it with `--bin`. For an image, check its name and your login to the registry.",
 	}, {
 		Code: codePlugin, Statuses: []int{exitRefused},
@@ -59,7 +59,7 @@ func HostErrors() []ErrorHelp {
 		Remedy: "Start the server, and try the URL with `psql`.",
 	}, {
 		Code: codeEngine, Statuses: []int{exitRefused},
-		Cause:  "The [engine](workers.md) that connects the workers cannot be started or reached, or refuses the login.",
+		Cause:  "The [engine](../guides/several-machines.md#spread-the-cycles-over-workers) that connects the workers cannot be started or reached, or refuses the login.",
 		Remedy: "Check that it runs at the URL of `--engine`, and check the password, token or certificates.",
 	}, {
 		Code: codeOutput, Statuses: []int{exitInconclusive, exitRefused},

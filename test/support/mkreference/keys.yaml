@@ -11,7 +11,7 @@
     - [compose, "", "a [Compose file](#compose) whose services are the roles; a string is its path"]
     - [attach, "", "the nodes of an [existing service](#attach)"]
     - [guarantees, "", "what the service [guarantees](#guarantees)"]
-    - [placement, "`replicated`", "`sharded` if each node holds only [a part of the keys](shards.md)"]
+    - [placement, "`replicated`", "`sharded` if each node holds only [a part of the keys](workloads.md#shards)"]
     - [traffic, "", "how the nodes [talk to each other](#traffic)"]
     - [up, "", "what [your own tests](#up) find under `chaosctl up`"]
     - [log, "", "your own [words for a crash](#log) in a node's log"]
@@ -21,7 +21,7 @@
 - title: What clients do
   intro: |
     These keys are at the top level too. A key-value service needs `write`, and `read` or `read_all`. An application needs only
-    `operations`. See [Descriptions](descriptions.md) and [Applications](applications.md).
+    `operations`. See [Descriptions](descriptions.md) and [Applications](../guides/applications.md).
   keys:
     - [write, "", "stores `{{.Value}}` under `{{.Key}}`; a list has steps, such as submit and poll"]
     - [read, "single reads are not tested", "returns the value of `{{.Key}}`"]
@@ -59,7 +59,7 @@
 
 - title: node
   path: node
-  intro: See [Descriptions](descriptions.md) for the order of a start, and [Images](images.md) for what changes with `image`.
+  intro: See [Descriptions](descriptions.md) for the order of a start, and [Images](containers.md) for what changes with `image`.
   keys:
     - [command, "required without `image` or `attach`", "starts the node, and stays in the foreground"]
     - [image, "", "container image: a name in Docker, Podman or a registry, or a path such as `./app.tar`"]
@@ -81,7 +81,7 @@
   path: roles.NAME
   intro: |
     Each `roles.NAME` has the keys of [`node`](#node), and these. See [Descriptions](descriptions.md). With a Compose file, `port`,
-    `needs_peers`, `serves`, `holds_data`, `group` and `restarts` have [other defaults](compose.md).
+    `needs_peers`, `serves`, `holds_data`, `group` and `restarts` have [other defaults](containers.md).
   keys:
     - [count, "`1`", "number of nodes; the counts replace `--nodes`"]
     - [serves, "`true`, unless `external` or `system`", "clients send their requests to these nodes"]
@@ -94,12 +94,12 @@
     - [system, "", "`postgres`, `mariadb`, `mysql`, `redis`, `rabbitmq` or `nats`: a new instance of the installed server, in place of `command`; `smtp`: a mail server"]
     - [settings, "", "settings of that server, by their names"]
     - [external, "`false`", "a mock of a third party, which gets only faults on its links"]
-    - [public_names, "", "[host names](tls.md#public-names) for which the role stands in, such as `api.stripe.com`"]
-    - [decrypt, "unless a caller would notice", "the proxy [ends TLS](tls.md#when-the-proxy-ends-tls) on the links to this role"]
+    - [public_names, "", "[host names](request-faults.md#public-names) for which the role stands in, such as `api.stripe.com`"]
+    - [decrypt, "unless a caller would notice", "the proxy [ends TLS](request-faults.md#when-the-proxy-ends-tls) on the links to this role"]
 
 - title: compose
   path: compose
-  intro: See [Compose](compose.md).
+  intro: See [Compose](containers.md).
   keys:
     - [files, "required", "Compose files; later ones override earlier ones, and `compose.override.yaml` counts only if listed"]
     - [profiles, "`COMPOSE_PROFILES`", "profiles to enable"]
@@ -131,8 +131,8 @@
     - [merges_fields, "`false`", "concurrent updates of different fields of a row both survive; only for systems in Go"]
     - [detects_corruption, "`false`", "a node with damaged files never serves wrong data; adds `corrupt_file` to the search"]
     - [rejoins_after_data_loss, "`false`", "a node returns unaided on an empty or older disk; adds `lose_disk` and `revert_disk` to the search"]
-    - [isolation, "`serializable`", "of [transactions](transactions.md); also `read-committed`, `snapshot-isolation` or `strict-serializable`"]
-    - [delivery, "`at-least-once` with `queue`, `ordered` or `redelivery`", "of a [queue](queues.md): `at-least-once`, `exactly-once` or `best-effort`"]
+    - [isolation, "`serializable`", "of [transactions](workloads.md#transactions); also `read-committed`, `snapshot-isolation` or `strict-serializable`"]
+    - [delivery, "`at-least-once` with `queue`, `ordered` or `redelivery`", "of a [queue](workloads.md#queues): `at-least-once`, `exactly-once` or `best-effort`"]
     - [ordered, "`false`; `true` with `queue`", "the messages of each producer are first delivered in their order"]
     - [redelivery, "`5s`", "time within which an unacknowledged message is available again; up to `1h`"]
     - [linearizable, "`false`", "the same as `consistency: linearizable`"]
@@ -188,7 +188,7 @@
   path: operations.NAME
   intro: |
     Each `operations.NAME` is a [request](#requests) with a new `{{.Key}}` each time, and may also have these keys. See
-    [Applications](applications.md).
+    [Applications](../guides/applications.md).
   keys:
     - [steps, "", "up to 32 requests in place of one; the first failure ends them"]
     - [values, "", "templates that are expanded once for all steps, for `{{.Values.NAME}}`"]
@@ -200,7 +200,7 @@
   path: invariants.NAME
   intro: |
     Each `invariants.NAME` is a [request](#requests) whose `result` must be true, and may also have these keys. See
-    [Applications](applications.md).
+    [Applications](../guides/applications.md).
   keys:
     - [when, "`always`", "`always` must hold even during faults; `eventually` within `--max-recovery` after the load"]
     - [each, "", "name of an operation; after the load, the request reads back each acknowledged one"]
@@ -208,13 +208,13 @@
 
 - title: drivers
   path: drivers.NAME
-  intro: Each `drivers.NAME` is a [command](#requests), and may also have this key. See [Drivers](drivers.md).
+  intro: Each `drivers.NAME` is a [command](#requests), and may also have this key. See [Drivers](clients.md#drivers).
   keys:
     - [when, "must pass while service is owed", "`always` must pass even during faults; `eventually` does not run during the load"]
 
 - title: queue
   path: queue
-  intro: Leave out all four requests to use the methods of the persistent client. See [Queues](queues.md).
+  intro: Leave out all four requests to use the methods of the persistent client. See [Queues](workloads.md#queues).
   keys:
     - [partitions, "`1`", "partitions of each log; up to 64"]
     - [groups, "`1`", "consumer groups, each of which must get every record; up to 8"]
@@ -225,7 +225,7 @@
 
 - title: watch
   path: watch
-  intro: Leave out `events` to use the method `watch` of the persistent client. See [Watches](watches.md).
+  intro: Leave out `events` to use the method `watch` of the persistent client. See [Watches](workloads.md#watches).
   keys:
     - [events, "required", "asks for the changes after `{{.Position}}`; `result` finds the events"]
     - [position, "watchers start at 0", "asks for the position of the last change; needed if the service discards old events"]
@@ -233,7 +233,7 @@
 
 - title: lock
   path: lock
-  intro: Leave out `acquire` to use the methods of the persistent client. See [Leases and locks](locks.md).
+  intro: Leave out `acquire` to use the methods of the persistent client. See [Leases and locks](workloads.md#locks).
   keys:
     - [ttl, "required", "time for which the service grants a lease, from `100ms` to `1m`"]
     - [acquire, "required", "takes the lock `{{.Key}}` for `{{.Owner}}` without waiting; `result` finds the fencing token"]
@@ -286,7 +286,7 @@
   path: known[]
   intro: |
     A failed campaign prints the entries that accept its failures. Without one of the keys from `disk` to `role`, an entry accepts all values of
-    that key. See [Failures](failures.md).
+    that key. See [Failures](../guides/failures.md).
   keys:
     - [signature, "required", "signature of the failure"]
     - [faults, "", "kinds that must all have had an effect before the failure; needed unless the signature has a message of the service"]
@@ -301,7 +301,7 @@
   path: attach
   intro: |
     Give `nodes`, `compose` or `kubernetes`. The keys from `unit` to `log` of [`attach.nodes`](#attachnodes) may also stand here, for all
-    nodes that lack them. See [Existing services](attach.md).
+    nodes that lack them. See [Existing services](../guides/existing-services.md).
   keys:
     - [nodes, "", "the [nodes](#attachnodes), numbered from 0, in the order of the roles"]
     - [compose, "", "takes the nodes from a [running Compose project](#attachcompose)"]
@@ -316,7 +316,7 @@
   path: attach.nodes[]
   intro: |
     Each node needs one of `unit`, `pid_file`, `pids` or `container`. The keys from `unit` to `log` are templates, as in
-    `pid_file: /run/kv-{{.Port}}.pid`. See [Existing services](attach.md).
+    `pid_file: /run/kv-{{.Port}}.pid`. See [Existing services](../guides/existing-services.md).
   keys:
     - [address, "its port is `node.port`", "host and port at which clients reach the node; optional for a container"]
     - [host, "this host", "host of the node, as `ssh` takes it"]
@@ -334,7 +334,7 @@
 
 - title: attach.compose
   path: attach.compose
-  intro: See [Existing services](attach.md).
+  intro: See [Existing services](../guides/existing-services.md).
   keys:
     - [project, "required", "name of the Compose project"]
     - [services, "all except completed jobs", "services whose containers are the nodes, in order"]
@@ -344,7 +344,7 @@
   path: attach.kubernetes
   intro: |
     Give `selector` or `selectors`. The kubelet runs the pods, so `attach` takes no `stop`, `start`, `user`, `dir` or `log` with it. See
-    [Existing services](attach.md).
+    [Existing services](../guides/existing-services.md).
   keys:
     - [selector, "", "labels of the pods, such as `app=kv`; the pods are sorted by name"]
     - [selectors, "", "several selectors, in the order of the nodes"]
