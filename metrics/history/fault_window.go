@@ -42,6 +42,9 @@ type FaultWindow struct {
 	// Requests lists the first requests between nodes that the fault has hit, if it aims at some. The harness sets it.
 	Requests []RequestHit `json:"requests,omitempty"`
 
+	// PresentRequests names the requests on the fault's links if the one that it aims at has never come.
+	PresentRequests []string `json:"present_requests,omitempty"`
+
 	// Races is set if the fault has let two operations meet.
 	Races *Races `json:"races,omitempty"`
 

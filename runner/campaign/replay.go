@@ -126,7 +126,7 @@ func (f *Failure) Replay(user Request) (*Plan, error) {
 // repeatIn makes a plan look for the failure.
 func (f *Failure) repeatIn(p *Plan, user Request) error {
 	c := f.Best.Case
-	isForced := f.File.Request.IsRace() && isAtRequest(c, p.Plan) && !p.OnlyRegressions // a hold leaves the order of a race no chance
+	isForced := isAtRequest(c, p.Plan) && !p.OnlyRegressions // an operation that runs alone leaves little to chance
 	if isForced {
 		c = c.WithHits(f.File.Rate().Hits())
 	}

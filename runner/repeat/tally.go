@@ -262,6 +262,9 @@ func (t *Tally) add(v *variant, r metrics.Record) {
 			if lacksRequest(r) {
 				v.unseen++
 			}
+			if lacksRequest(r) && v.unseen == 1 {
+				t.aimAtPresentRequests(r)
+			}
 		}
 	case t.task.objection(r) != "":
 		v.ignored++

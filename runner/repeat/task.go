@@ -32,7 +32,7 @@ type Task struct {
 	MinPasses int  `json:"min_passes,omitempty"` // even if the rate needs fewer
 	MaxTries  int  `json:"max_tries,omitempty"`  // without those of variations; 0 for no limit
 
-	// IsAtRequest marks a regression test or a race whose faults each hit a request of one operation that runs alone. Such tests share a
+	// IsAtRequest marks a failure whose faults each hit a request of one operation that runs alone. Such tests share a
 	// cluster.
 	IsAtRequest bool `json:"at_request,omitempty"`
 	// AcceptsWeakened means that the failure needs no more than the faults of a host without privileges.

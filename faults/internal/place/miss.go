@@ -31,8 +31,24 @@ func NoteMiss(w *history.FaultWindow, p *proxy.Proxy, rule proxy.Rule, active *p
 	hasCome := m.result.Sent+m.result.Refusals > 0 || slices.ContainsFunc(seen, m.matches) || slices.ContainsFunc(seen, m.aimsAtExchangesOf)
 	if len(seen) > 0 && !hasCome {
 		w.Facts[history.RequestUnseen] = 1
+		w.PresentRequests = m.present()
 	}
 	w.Reason = m.reason()
+}
+
+// present returns the requests that came during the fault and will come again, unlike a handshake or one that fills a cache.
+func (m miss) present() (names []string) {
+	counts := map[string]int{}
+	for _, e := range m.onLinks(m.total) {
+		counts[e.Name] += e.Count
+	}
+	for _, e := range m.onLinks(m.during) {
+		if counts[e.Name] > 1 && !e.IsHandshake && !e.IsOneWay {
+			names = each.AppendNew(names, e.Name)
+		}
+	}
+	slices.Sort(names)
+	return names
 }
 
 func (m miss) reason() string {

@@ -56,7 +56,7 @@ func (w walker) fieldsOf(t reflect.Type) []field {
 // replacerOf returns nil for a field that stays as it is.
 func (w walker) replacerOf(name string) func(string) string {
 	switch name {
-	case "Error", "Errors", "HostErrors", "HarnessError", "Reason", "Problem", "Message", "Detail", "Details", "Line", "File":
+	case "Error", "Errors", "HostErrors", "HarnessError", "Reason", "Problem", "Message", "Detail", "Details", "Line", "File", "PresentRequests":
 		return w.Text
 	case "Key", "Keys", "Differ", "ID", "Hash", "Expected", "Data": // checkers compare them
 		return w.data.replace
