@@ -17,28 +17,27 @@ const Rejoins = string(system.RejoinsAfterDataLoss)
 type word struct {
 	name, opposite string
 	field          *bool
-	meaning        string
 }
 
 func words(g *history.Guarantees) []word {
 	return []word{
-		{"durable", "", &g.Durable, "an acknowledged write is on the disks of a quorum"},
-		{"survives-stop", "", &g.SurvivesStop, "without durable: a crash may lose acknowledged changes, but a clean stop loses none"},
-		{"converges", "", &g.Convergent, "connected nodes end up with equal contents"},
-		{"catches-up", "", &g.CatchesUp, "a node that was away gets the changes that it missed"},
-		{"merges-fields", "", &g.MergesFields, "concurrent updates of different fields of a row both survive"},
-		{"bounded", "", &g.Bounded, "memory, files and disk space do not grow much faster than the data"},
-		{"read-your-writes", "", &g.ReadYourWrites, "a client finds its own writes on every node"},
-		{"linearizable", "", &g.Linearizable, "each key behaves as one register"},
-		{"at-least-once", "", &g.AtLeastOnce, "a queue delivers each acknowledged message until a consumer acknowledges it"},
-		{"exactly-once", "", &g.ExactlyOnce, "as at-least-once, and never after the consumer has acknowledged it"},
-		{"ordered", "", &g.Ordered, "a queue first delivers the messages of each producer in their order"},
-		{"detects-corruption", "", &g.DetectsCorruption, "a node with damaged files never serves wrong data"},
-		{"unsynced", "synced", &g.Unsynced, "a power cut may remove an acknowledged write"},
-		{"manual-failover", "failover", &g.ManualFailover, "no other node takes over from a killed primary"},
-		{"stale-reads", "", &g.StaleReads, "a node may serve a read before it has a write that it acknowledged"},
-		{"restart-after-disk-error", "", &g.RestartAfterDiskError, "after an error of its disk, a node may refuse requests until it is restarted"},
-		{Rejoins, "", &g.RejoinsAfterDataLoss, "a node with an empty or older disk returns without an operator"},
+		{"durable", "", &g.Durable},
+		{"survives-stop", "", &g.SurvivesStop},
+		{"converges", "", &g.Convergent},
+		{"catches-up", "", &g.CatchesUp},
+		{"merges-fields", "", &g.MergesFields},
+		{"bounded", "", &g.Bounded},
+		{"read-your-writes", "", &g.ReadYourWrites},
+		{"linearizable", "", &g.Linearizable},
+		{"at-least-once", "", &g.AtLeastOnce},
+		{"exactly-once", "", &g.ExactlyOnce},
+		{"ordered", "", &g.Ordered},
+		{"detects-corruption", "", &g.DetectsCorruption},
+		{"unsynced", "synced", &g.Unsynced},
+		{"manual-failover", "failover", &g.ManualFailover},
+		{"stale-reads", "", &g.StaleReads},
+		{"restart-after-disk-error", "", &g.RestartAfterDiskError},
+		{Rejoins, "", &g.RejoinsAfterDataLoss},
 	}
 }
 
@@ -50,19 +49,6 @@ func Words() (names []string) {
 		}
 	}
 	return names
-}
-
-// Meaning explains one of Words.
-func Meaning(name string) string {
-	for _, w := range words(&history.Guarantees{}) {
-		switch name {
-		case w.name:
-			return w.meaning
-		case w.opposite:
-			return "the opposite of " + w.name
-		}
-	}
-	return ""
 }
 
 // Choices returns the keys that have other values.
