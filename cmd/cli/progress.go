@@ -43,6 +43,7 @@ type progress struct {
 	lastPrint   time.Time
 	hasEstimate bool
 	stage       *event.Event // the last stage that started
+	sweep       sweepProgress
 }
 
 func (env Env) newProgress(c runner.Campaign, quiet, verbose bool) *progress {
@@ -164,20 +165,47 @@ func (p *progress) handle(e event.Event) {
 		if p.bar == nil { // they would push the problems off the screen
 			p.printLocked(fmt.Sprintf("minimizing=%d %s", e.Cycle, e.Message))
 		}
+	case event.SweepAdvanced:
+		p.sweep.advance(e)
 	case event.ControlStarted:
-		p.printLocked("control=" + strconv.Quote(e.Message))
+		if p.bar == nil {
+			p.printLocked("control=" + strconv.Quote(e.Message))
+		}
 	case event.RoundOverdue:
-		p.printLocked(fmt.Sprintf("suspect=%d symptom=%q fault=%q", e.Cycle, cmp.Or(e.Damage, "no recovery"), e.FaultWindow.Fault))
+		p.printLocked(p.formatSuspicion(e))
 	case event.ShardDied:
 		p.printLocked("shard_died=" + strconv.Quote(e.Error))
 	}
 	if p.bar != nil {
-		acked := p.acked
-		for _, n := range p.running {
-			acked += n
-		}
-		p.bar.show(p.cycles, acked, p.stage)
+		p.bar.show(p.cycles, p.describeLocked())
 	}
+}
+
+// describeLocked returns the text beside the bar: how much of the sweep or of the time is over, and what is being tested.
+func (p *progress) describeLocked() string {
+	if p.sweep.isRunning() {
+		return p.sweep.String()
+	}
+	var share string
+	if p.isTimed() {
+		share = fmt.Sprintf("%d %% of %v  ", min(100, 100*p.now().Sub(p.began)/p.campaign.For), p.campaign.For)
+	}
+	acked := p.acked
+	for _, n := range p.running {
+		acked += n
+	}
+	if p.stage == nil {
+		return share + "starting"
+	}
+	return share + fmt.Sprintf("%s, cycle %d, %d writes", reports.PlainFault(p.stage.Fault), p.stage.Cycle, acked)
+}
+
+func (p *progress) formatSuspicion(e event.Event) string {
+	symptom := cmp.Or(e.Damage, "no recovery")
+	if p.bar != nil {
+		return fmt.Sprintf("? cycle %d: confirming a problem: %s", e.Cycle, symptom)
+	}
+	return fmt.Sprintf("suspect=%d symptom=%q fault=%q", e.Cycle, symptom, e.FaultWindow.Fault)
 }
 
 func (p *progress) announceLocked(r metrics.Record) {
@@ -219,6 +247,7 @@ func (p *progress) addLocked(r metrics.Record) {
 		p.cycles++
 	}
 	p.acked += r.Acked
+	p.sweep.add(r)
 }
 
 // printHeartbeats prints a line whenever nothing else was printed for a while.
@@ -287,6 +316,15 @@ func formatCycle(r metrics.Record, last string) string {
 	}
 	if r.Purpose == metrics.ForRegression {
 		line += " regression=true"
+	}
+	var failed []string
+	for _, f := range r.Findings {
+		if f.Gating && f.Verdict == metrics.Fail {
+			failed = append(failed, f.Checker+" failed")
+		}
+	}
+	if len(failed) > 0 {
+		line += " why=" + strconv.Quote(strings.Join(failed, ", "))
 	}
 	return line
 }

@@ -1,14 +1,14 @@
 package cli
 
 import (
-	"fmt"
 	"io"
 	"sync/atomic"
 	"time"
 
+	"github.com/mattn/go-runewidth"
 	"github.com/schollz/progressbar/v3"
 
-	"chaosctl/runner/event"
+	"chaosctl/reports"
 )
 
 // bar shows the progress of a campaign on a terminal. It ignores write errors, so that a campaign
@@ -33,25 +33,27 @@ func (w *barWriter) Write(p []byte) (int, error) {
 
 func newBar(terminal io.Writer, cycles int, color bool) *bar {
 	out := &barWriter{Writer: terminal}
-	return &bar{progressbar.NewOptions(cycles,
+	options := []progressbar.Option{
 		progressbar.OptionSetWriter(out),
 		progressbar.OptionEnableColorCodes(color),
-		progressbar.OptionShowCount(),
 		progressbar.OptionSetWidth(24),
-		progressbar.OptionThrottle(100*time.Millisecond),
+		progressbar.OptionThrottle(100 * time.Millisecond),
 		progressbar.OptionSetPredictTime(true),
 		progressbar.OptionSetElapsedTime(true),
 		progressbar.OptionSetRenderBlankState(true),
 		progressbar.OptionClearOnFinish(),
-	), out}
+	}
+	if cycles >= 0 {
+		options = append(options, progressbar.OptionShowCount())
+	}
+	return &bar{progressbar.NewOptions(cycles, options...), out}
 }
 
-func (b *bar) show(done, acked int, stage *event.Event) {
-	text := fmt.Sprintf("acked %d", acked)
-	if stage != nil {
-		text = fmt.Sprintf("%s cycle %d %-10s acked %d", stage.Fault, stage.Cycle, stage.Stage, acked)
-	}
-	b.Describe(text)
+// maxBarText keeps the line within 80 columns beside a spinner and its times. A line that wraps cannot be erased.
+const maxBarText = 68
+
+func (b *bar) show(done int, text string) {
+	b.Describe(runewidth.Truncate(reports.Printable(text), maxBarText, "..."))
 	_ = b.Set(done)
 }
 

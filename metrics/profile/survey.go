@@ -39,6 +39,8 @@ type Survey struct {
 	FittedMaxRecoveryMS int64 `json:"fitted_max_recovery_ms,omitempty"`
 	// SweepMS is the search's estimate of the time until each request that changes something has had a fault. It is 0 if no request can get one.
 	SweepMS int64 `json:"sweep_ms,omitempty"`
+	// SweepRounds is the number of rounds that the search has planned for the sweep and its races.
+	SweepRounds int `json:"sweep_rounds,omitempty"`
 }
 
 // StartsSlowly reports whether a start takes SlowStart or more. The receiver may be nil.

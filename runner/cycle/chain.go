@@ -112,6 +112,7 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 
 func (c *chain) runRound(ctx context.Context, index int, load roundLoad) error {
 	round := c.plan.Schedule.Rounds[index]
+	c.rec.emitSweep(round)
 	if plan, isRace := race.PlanOf(round); isRace {
 		return c.runRace(ctx, load.bursts, index, plan)
 	}

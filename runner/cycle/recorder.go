@@ -24,6 +24,7 @@ import (
 	"chaosctl/runner/cycle/behaviour"
 	"chaosctl/runner/cycle/values"
 	"chaosctl/runner/event"
+	"chaosctl/runner/schedule"
 )
 
 // recorder owns the output of an attempt: the history and its clock, the random decisions, and the reason to stop the campaign.
@@ -157,6 +158,13 @@ func (r *recorder) emit(e event.Event) {
 
 func (r *recorder) emitFault(t event.Type, w history.FaultWindow) {
 	r.emit(event.Event{Type: t, FaultWindow: &w})
+}
+
+// emitSweep announces a round in which one operation runs alone.
+func (r *recorder) emitSweep(round schedule.Round) {
+	if operation := round.Operation(); operation != "" && len(round.Faults) > 0 {
+		r.emit(event.Event{Type: event.SweepAdvanced, Message: operation, FaultWindow: &history.FaultWindow{Fault: round.Faults[0].String()}})
+	}
 }
 
 // watchStalls records the stalls of the host until stop is called.

@@ -165,6 +165,7 @@ func (s *suiteStage) Read(ctx context.Context) *sqlstate.Sample {
 
 // Inject implements suite.Service.
 func (s *suiteStage) Inject(ctx context.Context, try *suite.Try) (heal func() bool, _ error) {
+	s.rec.emitSweep(s.plan.Schedule.Rounds[try.Position])
 	f := s.faults[try.Position]
 	moment := injection.Moment{Rand: s.plan.stream(f.purpose(forFault)), Elapsed: s.rec.elapsed, Primary: s.nodes.writer(ctx)}
 	active, err := s.nodes.harness.Inject(ctx, f.Fault, moment)
@@ -184,6 +185,7 @@ func (s *suiteStage) Inject(ctx context.Context, try *suite.Try) (heal func() bo
 
 // Hold implements suite.Service.
 func (s *suiteStage) Hold(try *suite.Try, at suite.Hold) (held <-chan struct{}, _ func() bool) {
+	s.rec.emitSweep(s.plan.Schedule.Rounds[try.Position])
 	began := s.rec.elapsed()
 	held, release := s.requests.hold(at)
 	return held, func() bool {

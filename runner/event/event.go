@@ -20,6 +20,7 @@ const (
 	LoadProgressed    Type = "load_progressed" // Acked has grown during a long load
 	FaultInjected     Type = "fault_injected"
 	FaultHealed       Type = "fault_healed"
+	SweepAdvanced     Type = "sweep_advanced"  // the operation in Message runs alone under the fault of FaultWindow
 	RoundStalled      Type = "round_stalled"   // a chain waits after FaultWindow, and runs no further round; neither does its shard
 	RoundOverdue      Type = "round_overdue"   // such a wait has reached the recovery limit
 	RoundLeftOpen     Type = "round_left_open" // a chain goes on without judging the Damage after FaultWindow

@@ -178,6 +178,7 @@ func (s *CallSweep) addRecording(r *metrics.Record) {
 		s.encoded, _ = json.Marshal(s.recordings) // they have come as JSON
 		s.addTries(suite.Learn(s.recordings, false).Routes())
 		r.Targets.Seen = targetNames(s.waiting)
+		r.Profile.Survey.SweepRounds = len(s.waiting) + len(s.races)
 	}
 }
 

@@ -173,6 +173,7 @@ func (g *Generator) observe(r metrics.Record, load setup, isSurvey bool) {
 	if opens && hasSurvey {
 		g.sweep.add(r)
 		g.races.add(r.Profile.Survey)
+		r.Profile.Survey.SweepRounds = len(g.sweep.targets) + len(g.races.first) + len(g.races.whole)
 	}
 }
 
