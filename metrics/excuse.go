@@ -121,7 +121,7 @@ func (c *excuseCounter) add(r Record) {
 			c.losses[causeOfLoss(r)] += lost
 		}
 		if hint := hintOf(r, f); hint != "" {
-			c.note(AdviceNote, fmt.Sprintf("a missing statement would explain %s: %s", f.Checker, hint))
+			c.note(AdviceNote, "a missing statement would explain the failure: "+hint)
 		}
 	}
 }

@@ -106,13 +106,30 @@ func (c guaranteeCounter) summarize(s *Summary, waived []string) {
 	}
 }
 
+// mayHaveReplicas is also true for a record that does not show its nodes.
+func mayHaveReplicas(r Record) bool {
+	nodes := max(r.Roles.Size(), len(r.FinalCounts), len(r.WritesByNode))
+	holding := r.Roles.Holding(nodes)
+	for i, node := range holding {
+		if slices.ContainsFunc(holding[:i], func(other int) bool { return r.Roles.Of(node).CanReplace(r.Roles.Of(other)) }) {
+			return true
+		}
+	}
+	return nodes == 0
+}
+
+// CanApply reports whether any campaign could exercise a guarantee on this cluster. Descriptions state those about replicas by default.
+func (s Summary) CanApply(guarantee string) bool {
+	return !s.HasOneCopy || guarantee != converges && guarantee != catchesUp
+}
+
 // DescribeExercised says in how many cycles each stated guarantee was exercised. It returns "" if that is unknown.
 func (s Summary) DescribeExercised() string {
 	var exercised, others []string
 	for _, g := range s.Guarantees {
 		if g.Exercised > 0 {
 			exercised = append(exercised, fmt.Sprintf("%s %d", g.Guarantee, g.Exercised))
-		} else {
+		} else if s.CanApply(g.Guarantee) {
 			others = append(others, g.Guarantee)
 		}
 	}

@@ -55,8 +55,16 @@ func (s Summary) DescribeBroken() string {
 		return ""
 	}
 	text := "broken guarantees: " + strings.Join(s.BrokenGuarantees, ", ")
-	if s.Weakness != "" && (slices.Contains(s.BrokenGuarantees, durable) || slices.Contains(s.BrokenGuarantees, atLeastOnce)) {
-		text += ". A known weakness of the system: " + s.Weakness
+	if weakness := s.DescribeWeakness(); weakness != "" {
+		text += ". " + weakness
 	}
 	return text
+}
+
+// DescribeWeakness says what the system is known not to guarantee, if that may explain a loss. Otherwise it returns "".
+func (s Summary) DescribeWeakness() string {
+	if s.Weakness != "" && (slices.Contains(s.BrokenGuarantees, durable) || slices.Contains(s.BrokenGuarantees, atLeastOnce)) {
+		return "A known weakness of the system: " + s.Weakness
+	}
+	return ""
 }

@@ -8,6 +8,7 @@ type NoteKind string
 // The kinds of notes.
 const (
 	AdviceNote NoteKind = "advice" // suggests a change of the service or its description
+	DetailNote NoteKind = "detail" // explains a default, which the short result leaves out
 	LabNote    NoteKind = "lab"    // names the checks that the lab does not allow
 )
 

@@ -154,5 +154,8 @@ func listCycles(cycles []int, total int) string {
 }
 
 func missingRecords(records, planned int) string {
+	if planned == 0 {
+		return "no cycle has ended in time: give it more with --for"
+	}
 	return fmt.Sprintf("%d of %d cycles have a record", records, planned)
 }

@@ -130,7 +130,7 @@ func (c *searchCounter) summarize(s *Summary, facts CampaignInfo) {
 	s.Search.Targets = c.targets.summary()
 	s.Search.Trusted = facts.Trusted
 	if len(facts.Trusted) > 0 {
-		s.Notes = append(s.Notes, fmt.Sprintf("trusted: %s; to aim at a role's files and functions too, give it trusted: false", strings.Join(facts.Trusted, ", ")))
+		s.AddNote(DetailNote, fmt.Sprintf("trusted: %s; to aim at a role's files and functions too, give it trusted: false", strings.Join(facts.Trusted, ", ")))
 	}
 	names := slices.Collect(maps.Keys(c.kinds))
 	for _, text := range facts.Offered {

@@ -67,6 +67,8 @@ type Summary struct {
 	BrokenGuarantees []string `json:"broken_guarantees,omitempty"`
 	Weakness         string   `json:"weakness,omitempty"` // a guarantee that the system does not claim
 
+	HasOneCopy bool `json:"-"` // no cycle had two nodes that hold the same data
+
 	Times                         // over all faults
 	LossClaim `json:"loss_claim"` // over all faults
 }

@@ -73,6 +73,7 @@ type SummaryBuilder struct {
 	repeats    repeatCounter
 
 	hasDiskFaults bool
+	hasReplicas   bool
 	brokenTests   string // as in history.Suite
 }
 
@@ -100,6 +101,7 @@ func (b *SummaryBuilder) Add(r Record) {
 	b.failures.add(r)
 	b.repeats.add(r)
 	b.hasDiskFaults = b.hasDiskFaults || hasDiskFault(r)
+	b.hasReplicas = b.hasReplicas || mayHaveReplicas(r)
 	b.assertions.add(r.Assertions)
 	if r.Suite != nil && r.Suite.Broken != "" {
 		b.brokenTests = r.Suite.Broken
@@ -128,6 +130,7 @@ func (b *SummaryBuilder) Summary(facts CampaignInfo) Summary {
 		Decision:       facts.Decision,
 		Gates:          []GateResult{},
 		Weakness:       facts.Weakness,
+		HasOneCopy:     !b.hasReplicas,
 	}
 	var verdicts []Verdict
 	if facts.Stopped != "" {

@@ -24,7 +24,7 @@ func (p printer) checks(s metrics.Summary) {
 			failures = nil
 		}
 		writes := describeLosses(failures, f)
-		if f.Family == "" {
+		if f.Family == "" && f.Lost == 0 { // it measures the live nodes before any restart, and can be 1 despite a loss
 			writes += ", bound " + formatBound(f.ConvergenceBound)
 		}
 		p.line("  %s %s%s: %d of %d cycles passed%s, %s",

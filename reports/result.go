@@ -42,7 +42,8 @@ const (
 )
 
 // PrintResult prints a campaign of any length on a screen of 80 by 24: the verdict, the numbered problems with their next commands, and
-// what was tested. Only a line to copy may be wider. PrintSummary has the details. The functions of the style may be nil.
+// what was tested. It names no checker, and uses few terms of chaosctl, because its reader may not know the manual. Only a line to
+// copy may be wider. PrintSummary has the details. The functions of the style may be nil.
 func PrintResult(w io.Writer, s metrics.Summary, style ResultStyle) error {
 	if style.Command == nil {
 		style.Command = func(string, string, int) []string { return nil }
@@ -102,14 +103,10 @@ func (r result) signed(v metrics.Verdict, sentences ...string) screen.Paragraph 
 }
 
 func (r result) header() []screen.Paragraph {
-	extent := describeExtent(r.Summary)
-	if len(r.problems) > 1 {
-		extent += fmt.Sprintf("  %d problems", len(r.problems))
-	}
 	return []screen.Paragraph{
-		r.painted(r.Verdict, paragraph(strings.ToUpper(r.Verdict.String())+"  ", extent)),
+		r.painted(r.Verdict, paragraph(strings.ToUpper(r.Verdict.String())+"  ", describeExtent(r.Summary))),
 		paragraph("  service: ", r.Service.String()).Cut(1).Worth(worthEvidence),
-		paragraph("  ", r.DescribeBroken()).Worth(worthEvidence),
+		paragraph("  ", r.DescribeWeakness()).Worth(worthEvidence),
 		screen.Blank().Worth(worthEvidence),
 	}
 }
@@ -135,7 +132,12 @@ func (r result) gates(v metrics.Verdict) (sentences []string) {
 }
 
 func (r result) footer() []screen.Paragraph {
-	all := []screen.Paragraph{paragraph("Stored run ", r.unlessReason(r.style.StoredRuns)...).Worth(worthEvidence)}
+	var next string
+	if len(r.problems) > 0 && r.problems[0].Failures[0].Reproducer != "" {
+		next = "fix the cause; Reproduce then says whether the fix holds"
+	}
+	all := []screen.Paragraph{paragraph("Next       ", next).Worth(worthLater - 1)}
+	all = append(all, paragraph("Stored run ", r.unlessReason(r.style.StoredRuns)...).Worth(worthEvidence))
 	if r.style.Resume != "" {
 		all = append(all, screen.Command("Resume     ", r.style.Resume))
 	}
@@ -144,7 +146,7 @@ func (r result) footer() []screen.Paragraph {
 		details = []string{cmp.Or(r.style.Program, "chaosctl"), "check --verbose", ShellPath(printable(run))}
 	}
 	all = append(all, screen.Command("Details    ", details...))
-	all = append(all, screen.Verbatim(r.AcceptingLines()...))
+	all = append(all, screen.Verbatim(r.AcceptingLines()...).Worth(worthCommand-1))
 	if r.omitsEntries && len(r.known.entries) > 0 {
 		return append(all, paragraph("Accept     ", "the details have the lines that make these failures known"))
 	}

@@ -15,19 +15,9 @@ import (
 // labelWidth is that of "Not tested ".
 const labelWidth = 11
 
-// coverage says what the campaign has tested and what it has not. A search leaves its statistics to PrintSummary.
+// coverage says what the campaign has tested and what it has not. The first line of each stays even on a full screen.
 func (r result) coverage() []screen.Paragraph {
-	var exercised, unexercised, unverified []string
-	for _, g := range r.Guarantees {
-		switch {
-		case g.Exercised > 0:
-			exercised = append(exercised, fmt.Sprintf("%s %d", g.Guarantee, g.Exercised))
-		case g.Unverified > 0:
-			unverified = append(unverified, g.Guarantee)
-		default:
-			unexercised = append(unexercised, g.Guarantee)
-		}
-	}
+	checked, unchecked := r.describeGuarantees()
 	var faults, missed []string
 	var outage string
 	if r.Search == nil {
@@ -41,8 +31,8 @@ func (r result) coverage() []screen.Paragraph {
 	assertions := append(r.DescribeAssertions(), "")
 	advice, ofLab, notes := r.sortNotes()
 	compared, uncompared := r.Database.DescribeCoverage()
-	tested := slices.Concat(faults, []string{compared, listOf("cycles by guarantee: ", exercised), assertions[0]}, r.gates(metrics.Pass))
-	untested := slices.Concat(ofLab, uncompared, r.Races.DescribeWaived(), []string{listOf("guarantees: ", unexercised), listOf("not verified: ", unverified)}, missed, assertions[1:])
+	tested := slices.Concat([]string{r.describeCycles()}, faults, []string{compared, checked, assertions[0]}, r.gates(metrics.Pass))
+	untested := slices.Concat([]string{r.describeRest()}, ofLab, unchecked, uncompared, r.Races.DescribeWaived(), missed, assertions[1:])
 	worth := worthCoverage
 	if len(r.problems) > 0 {
 		worth = worthBackground
@@ -52,12 +42,47 @@ func (r result) coverage() []screen.Paragraph {
 		paragraph("Advice     ", advice...).Worth(worthAdvice).Keep(2),
 		paragraph("Replayed   ", repetition.Describe(r.Summary)...).Worth(worthAdvice),
 		paragraph("Known      ", r.known.sentences...).Worth(worthCoverage),
-		paragraph("Tested     ", r.describeCycles()).Worth(worthCoverage + 1),
-		paragraph(strings.Repeat(" ", labelWidth), tested...).Worth(worth),
-		paragraph("Not tested ", untested...).Worth(worth),
+		paragraph("Tested     ", tested...).Worth(worth + 1).Keep(1),
+		paragraph("Not tested ", untested...).Worth(worth).Keep(1),
 		paragraph("Outage     ", outage).Worth(worthBackground),
 		paragraph("Notes      ", notes...).Worth(worthCoverage),
 	}...)
+}
+
+// describeGuarantees leaves out those about replicas if the data has none. Beside a problem, it calls none checked: that reads as kept.
+func (r result) describeGuarantees() (checked string, unchecked []string) {
+	var exercised, unexercised, unverified []string
+	for _, g := range r.Guarantees {
+		switch words := plainGuarantee(g.Guarantee); {
+		case g.Exercised > 0:
+			exercised = append(exercised, words)
+		case g.Unverified > 0:
+			unverified = append(unverified, words)
+		case r.CanApply(g.Guarantee):
+			unexercised = append(unexercised, words)
+		}
+	}
+	if len(r.problems) == 0 {
+		checked = listOf("checked: ", exercised)
+	}
+	return checked, []string{listOf("whether ", unexercised), listOf("not verified: ", unverified)}
+}
+
+// describeRest says how much of its plan a campaign has not reached, or returns "".
+func (r result) describeRest() string {
+	cycles, _ := countCycles(r.Summary)
+	if r.Search == nil || r.Search.Targets == nil {
+		if cycles >= r.Planned {
+			return ""
+		}
+		return fmt.Sprintf("%d of %d planned cycles", r.Planned-cycles, r.Planned)
+	}
+	targets := r.Search.Targets
+	if targets.Tried == targets.Seen {
+		return ""
+	}
+	percent := max(1, 100*(targets.Seen-targets.Tried)/targets.Seen)
+	return fmt.Sprintf("%d %% of the faults that it had planned; a longer --for tries more", percent)
 }
 
 // listing returns the first of some findings that fail no cycle. Beside a problem, the screen has room for one.
@@ -72,12 +97,12 @@ func (r result) listing(title string, all []string) (paragraphs []screen.Paragra
 	}
 	label := fmt.Sprintf("%-*s", labelWidth, title)
 	for i, sentence := range all[:min(len(all), most)] {
-		paragraphs = append(paragraphs, paragraph(label, "- "+sentence).Worth(worth-i))
+		paragraphs = append(paragraphs, paragraph(label, "warning: "+sentence).Worth(worth-i))
 		label = strings.Repeat(" ", labelWidth)
 	}
 	var rest string
 	if more := len(all) - most; more > 0 {
-		rest = fmt.Sprintf("- the details have %d more", more)
+		rest = fmt.Sprintf("the details have %d more", more)
 	}
 	return append(paragraphs, paragraph(label, rest).Worth(worth-1))
 }
@@ -89,6 +114,7 @@ func (r result) sortNotes() (advice, ofLab, others []string) {
 			ofLab = append(ofLab, strings.TrimPrefix(note, "not tested ")) // the label says that
 		case metrics.AdviceNote:
 			advice = append(advice, note)
+		case metrics.DetailNote:
 		default:
 			others = append(others, note)
 		}
@@ -104,17 +130,10 @@ func inOneLine(text string) string { return screen.Shorten(text, screen.Width-la
 
 func (r result) describeCycles() string {
 	cycles, passed := countCycles(r.Summary)
-	text := fmt.Sprintf("%d of %d cycles passed%s, %s", passed, cycles, knownRemark(known.Cycles(r.Summary)), describeLosses(r.Failures, r.Faults...))
-	var least *float64
-	for _, f := range r.Faults {
-		if f.ConvergenceBound != nil && (least == nil || *f.ConvergenceBound < *least) {
-			least = f.ConvergenceBound
-		}
+	if cycles == 0 {
+		return "nothing: no cycle has ended"
 	}
-	if least != nil {
-		text += ", bound " + formatBound(least)
-	}
-	return text
+	return fmt.Sprintf("%d of %d cycles passed%s, %s", passed, cycles, knownRemark(known.Cycles(r.Summary)), describeLosses(r.Failures, r.Faults...))
 }
 
 // maxUsefulBound is the largest fraction of lossy cycles that is worth ruling out. It takes 29 cycles.
@@ -126,8 +145,7 @@ func (r result) describeClaim() string {
 		return ""
 	}
 	if r.Upper != nil && *r.Upper > maxUsefulBound {
-		count, _, _ := strings.Cut(r.Text, "; ")
-		return count
+		return ""
 	}
 	return r.Text
 }
@@ -148,7 +166,9 @@ func (r result) named() (rows, missed []string) {
 	for i, f := range r.Faults {
 		row := fmt.Sprintf("%-*s  %d/%d  %v  %s acknowledged%s",
 			width, names[i], f.TotalCycles, max(f.Planned, f.TotalCycles), f.Verdict, formatAcked(f), controlRemark(f.Control)+knownRemark(f.KnownCycles))
-		switch {
+		switch failed := f.Deciding().Fail; {
+		case failed > 0: // the columns alone read as if each cycle had failed
+			rows = append(rows, fmt.Sprintf("%s; %d failed", row, failed))
 		case f.Verdict != metrics.Pass:
 			rows = append(rows, row)
 		case len(r.Faults) > maxRows:
@@ -173,11 +193,11 @@ func (r result) searched() (tested, missed []string) {
 	for _, k := range slices.SortedStableFunc(slices.Values(r.Search.Kinds), func(a, b metrics.KindCount) int { return b.Effective - a.Effective }) {
 		switch total += k.Effective; {
 		case k.Effective > 0:
-			had = append(had, fmt.Sprintf("%s %d", k.Kind, k.Effective))
+			had = append(had, fmt.Sprintf("%s %d", PlainFault(k.Kind), k.Effective))
 		case k.Tried > 0:
-			useless = append(useless, k.Kind)
+			useless = append(useless, PlainFault(k.Kind))
 		default:
-			untried = append(untried, k.Kind)
+			untried = append(untried, PlainFault(k.Kind))
 		}
 	}
 	missed = []string{
@@ -185,11 +205,14 @@ func (r result) searched() (tested, missed []string) {
 		inOneLine(listOf("for lack of an effect: ", useless)),
 		inOneLine(listOf("for lack of time: ", untried)),
 	}
+	var requests string
 	if targets := r.Search.Targets; targets != nil {
 		missed = slices.Concat(targets.Gaps, []string{targets.DescribeLongFaults()}, missed)
+		if targets.Requests > 0 {
+			requests = fmt.Sprintf("they hit %d of the %d different requests that the service sends", targets.RequestsTried, targets.Requests)
+		}
 	}
-	heading := fmt.Sprintf("%s of %s: ", countOf(total, "fault"), countOf(len(had), "kind"))
-	return []string{inOneLine(listOf(heading, had)), r.Search.Targets.String(), r.Decision}, missed
+	return []string{inOneLine(listOf(countOf(total, "fault")+": ", had)), requests, r.Decision}, missed
 }
 
 // countOf returns a number with its noun, such as "1 fault" or "2 faults".

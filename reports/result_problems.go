@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/problem"
 	"chaosctl/reports/internal/screen"
@@ -36,6 +37,7 @@ func (r result) listProblems() (all []screen.Paragraph) {
 // headingOf begins a line with the request, so that its name is not wrapped.
 func (r result) headingOf(p problem.Problem) []string {
 	if p.Interruption == nil {
+		p.Faults = each.Map(p.Faults, PlainFault)
 		return []string{p.String()}
 	}
 	before, after := p.Interruption.Condition()
@@ -54,10 +56,10 @@ func (r result) withArrows(text string) string {
 func (r result) milderFailures() (all []screen.Paragraph) {
 	milder := slices.DeleteFunc(slices.Clone(r.Failures), func(f metrics.Failure) bool { return f.Verdict == metrics.Fail })
 	for i, f := range milder {
-		count := describeCount(r.Summary, f)
+		count := r.describeMilder(f)
 		switch {
 		case f.Verdict != r.Verdict:
-			all = append(all, paragraph(r.sign(f.Verdict), count).Worth(worthLater))
+			all = append(all, paragraph(r.sign(f.Verdict), count+": "+f.Reason).Cut(1).Worth(worthLater))
 		case i == 0:
 			all = append(all, r.signed(f.Verdict, count))
 			all = append(all, r.example(f, true)...)
@@ -66,6 +68,15 @@ func (r result) milderFailures() (all []screen.Paragraph) {
 		}
 	}
 	return all
+}
+
+func (r result) describeMilder(f metrics.Failure) string {
+	cycles, _ := countCycles(r.Summary)
+	outcome := "gave no verdict"
+	if f.Verdict == metrics.Error {
+		outcome = "had an error"
+	}
+	return fmt.Sprintf("%d of %d cycles %s (cycle %d)", f.Cycles, cycles, outcome, f.Cycle)
 }
 
 // example returns the lines below a heading. Each sentence is cut by itself, so that a long response does not push the files out.
@@ -77,11 +88,10 @@ func (r result) example(f metrics.Failure, isFirst bool) (all []screen.Paragraph
 	} else {
 		explain = explain.Worth(worthCommand)
 	}
-	if f.Verdict == metrics.Fail {
-		count := describeCount(r.Summary, f) + listOf(", first key ", f.Keys[:min(1, len(f.Keys))])
-		all = append(all, paragraph("  ", count).Worth(worth))
-	}
 	reason, response := cutResponse(f.Reason)
+	if rest, repeatsTitle := strings.CutPrefix(reason, f.Title+": "); repeatsTitle && f.Checker == metrics.AllOrNothingCheck {
+		reason = "in the database: " + rest
+	}
 	all = append(all, paragraph("  ", reason).Worth(worth), paragraph("  ", response).Worth(worth+worthResponse))
 	for _, sentence := range Evidence(f) {
 		sentence = strings.TrimSuffix(sentence, "; "+response) // that of a surplus repeats it
@@ -95,8 +105,7 @@ func (r result) example(f metrics.Failure, isFirst bool) (all []screen.Paragraph
 		replay = r.style.Command("replay", f.Fault, f.Cycle)
 	}
 	return append(all,
-		paragraph("  ", describeConsequences(f.Following)).Worth(worth-worthLater),
-		paragraph("  Schedule   ", r.describeSchedule(f)...).Worth(worth),
+		paragraph("  Faults     ", r.describeSchedule(f)...).Worth(worth),
 		explain,
 		screen.Command("  Reproduce  ", replay...).Worth(worth),
 	)
@@ -111,12 +120,13 @@ func cutResponse(reason string) (rest, response string) {
 	return reason[:at[0]], reason[at[0]+len("; "):]
 }
 
+// describeSchedule returns nothing if the title has the one fault that matters.
 func (r result) describeSchedule(f metrics.Failure) []string {
+	if f.Interruption != nil {
+		return nil
+	}
 	if f.Cause.Schedule != "" {
 		return []string{r.style.Brief(f.Cause.Schedule), listOf(pointPrefix(f.Cause.Schedule), f.Cause.Points)}
-	}
-	if f.Interruption != nil && f.Interruption.Fault != "" && (f.Excerpt != "" || strings.Contains(f.Schedule, " and ")) {
-		return []string{r.style.Brief(f.Interruption.Fault) + ", among other faults"}
 	}
 	if rounds, part, isLong := strings.Cut(f.Excerpt, ": "); isLong { // most of its points belong to other rounds
 		return []string{rounds + ": " + r.style.Brief(part)}

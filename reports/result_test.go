@@ -48,10 +48,8 @@ func TestResultHasEachFailureOnceWithItsSimplestSchedule(t *testing.T) {
 		records = append(records, r)
 	}
 	const want = `
-  acked_lost failed in 3 of 3 cycles (cycle 2)
   gone
-  consequences: lost_update
-  Schedule   schedule1
+  Faults     schedule1
   Explain    chaosctl show x --cycle 2
   Reproduce  chaosctl replay x --cycle 2
 
@@ -136,6 +134,35 @@ func TestFullResultKeepsTheResponseThatBrokeAnInvariant(t *testing.T) {
 		s.Failures[0].Reason = strings.Repeat("a long course of events, ", 80) + "faults: kill; " + response
 		if got := printResult(t, s, reports.Style{Dir: "x"}); !strings.Contains(got, response) {
 			t.Errorf("want %q in\n%s", response, got)
+		}
+	}
+}
+
+func TestFullResultOfASearchSaysHowMuchIsUntested(t *testing.T) {
+	s := summary(failing)
+	s.Search = &metrics.SearchSummary{Targets: &metrics.TargetSummary{Seen: 802, Tried: 16}}
+	s.Failures[0].Reason = strings.Repeat("a long course of events, ", 80)
+	got := printResult(t, s, reports.Style{Dir: "x"})
+	if !strings.Contains(got, "Not tested 98 % of the faults") {
+		t.Errorf("the share is missing:\n%s", got)
+	}
+	for _, detail := range []string{"acked_lost", "fault_effect", "targets", "bound", "guarantee"} {
+		if strings.Contains(got, detail) {
+			t.Errorf("%q should need --verbose:\n%s", detail, got)
+		}
+	}
+}
+
+func TestResultNamesGuaranteesOfReplicasOnlyIfThereAreSome(t *testing.T) {
+	for databases, wantsReplicas := range map[int]bool{1: false, 2: true} {
+		r := metrics.Record{
+			Cycle: 1, Fault: "kill", FaultSpec: "kill", Verdict: metrics.Pass,
+			Roles:      history.Roles{{Name: "web", Count: 2, Serves: true}, {Name: "db", Count: databases, HoldsData: true}},
+			Guarantees: map[string]metrics.Exercise{"catches-up": metrics.Untested, "synced": metrics.Untested},
+		}
+		got := printResult(t, metrics.Summarize(metrics.CampaignInfo{}, []metrics.Record{r}), reports.Style{})
+		if strings.Contains(got, "catches up") != wantsReplicas || !strings.Contains(got, "writes survive a power cut") {
+			t.Errorf("with %d databases:\n%s", databases, got)
 		}
 	}
 }

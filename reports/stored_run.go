@@ -24,6 +24,7 @@ type StoredRun struct {
 	Facts        metrics.CampaignInfo
 	PlannedKnown bool                    // whether the planned number of cycles is known
 	Test         *metrics.SequentialTest // the test that could end the campaign early; nil without one
+	Targets      *metrics.TargetSummary  // of a search, which no history has; nil if unknown
 
 	recordedID            string // of the campaign; empty if unknown
 	firstCycle, lastCycle int    // that were planned for each fault; 0 if unknown
@@ -159,6 +160,7 @@ func (r *StoredRun) readFacts() error {
 	r.Facts.Replay = s.Replay
 	r.Facts.Regressions = s.Regressions
 	r.Facts.Unconfirmed = s.Unconfirmed
+	r.Targets = s.targets()
 	r.Facts.Reproduced = s.reproduced(r.Path)
 	if config.SeedLoss && s.SeededLoss == nil {
 		r.Facts.SeededLoss = &metrics.SeededLoss{Reason: "the run has no result for it"}

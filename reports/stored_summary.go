@@ -34,6 +34,14 @@ type storedSummary struct {
 	Regressions []metrics.Repetition  `json:"regressions"`
 	Unconfirmed []metrics.Unconfirmed `json:"unconfirmed"`
 	Failures    json.RawMessage       `json:"failures"`
+	Search      json.RawMessage       `json:"search"`
+}
+
+// targets returns those of a search, or nil.
+func (s storedSummary) targets() *metrics.TargetSummary {
+	var search metrics.SearchSummary
+	_ = json.Unmarshal(s.Search, &search) // people may have used the key for something else
+	return search.Targets
 }
 
 // ReproducersFolder holds the reproducers of a campaign.

@@ -9,6 +9,8 @@ import (
 	"unicode"
 
 	"chaosctl/metrics"
+	"chaosctl/metrics/problem"
+	"chaosctl/reports/internal/known"
 )
 
 // Style controls how a summary is printed and what it refers to.
@@ -83,9 +85,23 @@ func (p printer) verdict(s metrics.Summary) {
 	p.remark("  ", s.DescribeBroken())
 }
 
+// describeExtent follows the verdict. It counts no cycles beside a FAIL, where they would read as the number of failures.
 func describeExtent(s metrics.Summary) string {
 	cycles, _ := countCycles(s)
-	return strings.TrimRight(fmt.Sprintf("%s  %d of %d cycles  %s", s.CampaignID, cycles, max(s.Planned, cycles), formatSeconds(s.DurationS)), " ")
+	var outcome string
+	switch problems := len(problem.List(s)); {
+	case problems > 0:
+		outcome = countOf(problems, "problem") + " found"
+	case s.Verdict == metrics.Fail:
+		outcome = "a requirement was missed"
+	case s.Verdict != metrics.Pass:
+		outcome = "no verdict after " + countOf(cycles, "cycle")
+	case known.Cycles(s) > 0:
+		outcome = "no new problem in " + countOf(cycles, "cycle")
+	default:
+		outcome = "no problem in " + countOf(cycles, "cycle")
+	}
+	return strings.TrimRight(fmt.Sprintf("%s  %s  %s", s.CampaignID, outcome, formatSeconds(s.DurationS)), " ")
 }
 
 func countCycles(s metrics.Summary) (cycles, passed int) {

@@ -95,21 +95,18 @@ func given[T any](c *cli.Context, flag string, value func(string) T) (zero T) {
 	return zero
 }
 
-// newPlan plans a campaign, and tells the user which schedules it leaves out.
+// newPlan plans a campaign, and with --verbose lists the schedules that it leaves out.
 func (env Env) newPlan(c *cli.Context, q campaign.Request) (*campaign.Plan, error) {
 	p, err := campaign.New(c.Context, env.Registry, q)
 	if err == nil {
 		env.warn(p.Warnings)
 	}
-	if err == nil && p.LeftOut != nil && !c.Bool(flagQuiet) {
+	if err == nil && p.LeftOut != nil && c.Bool(flagVerbose) {
 		what := "schedules of the general mix"
 		if p.Search != nil || slices.Contains(q.Faults, campaign.AllFaults) {
 			what = "faults"
 		}
 		reasons := "\n  " + strings.ReplaceAll(termtext.Escape(p.LeftOut.Error()), "\n", "\n  ")
-		if env.StderrTTY && !c.Bool(flagVerbose) {
-			reasons = " --verbose says which, and why."
-		}
 		fmt.Fprintf(env.Stderr, "Some %s are left out, and the campaign runs without them:%s\n", what, reasons)
 	}
 	return p, err

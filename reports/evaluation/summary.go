@@ -66,6 +66,9 @@ func (e *evaluator) summarize() {
 		run.Facts.Decision = run.Test.Evaluate(e.losses).Summary
 	}
 	e.Summary = e.summary.Summary(run.Facts)
+	if e.Summary.Search != nil && run.Targets != nil {
+		e.Summary.Search.Targets = run.Targets
+	}
 	if e.keptVerdicts > 0 {
 		e.Summary.AddNote("", e.describeKeptVerdicts())
 	}

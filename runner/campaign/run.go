@@ -113,6 +113,7 @@ func (p *Plan) Run(ctx context.Context, o Options) (result runner.Result, err er
 	}
 	result.Summary.Program = p.replayed.program
 	result.Summary.Notes = append(result.Summary.Notes, p.ImageNotes()...)
+	p.noteUnsupported(&result.Summary)
 	addReproducers(p, &result.Summary)
 	if err := reports.WriteSummary(p.Dir, result.Summary); err != nil {
 		return result, &StoreError{err}

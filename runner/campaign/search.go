@@ -6,12 +6,16 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
 	"chaosctl/cluster/system/guarantee"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/input/faultexpr"
+	"chaosctl/internal/stdlib/each"
+	"chaosctl/internal/stdlib/joined"
+	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/profile"
 	"chaosctl/reports"
@@ -234,4 +238,17 @@ func (p *Plan) replaySearch(cycle int) (runner.Campaign, error) {
 	c.Cycles, c.Drawn = len(c.Search.Replayed), drawnIn(p.Dir, "", c.First, cycle)
 	c.Reuse = max(c.Reuse, c.Cycles) // the try of a reproducer has its own number
 	return c, nil
+}
+
+// noteUnsupported names the faults that suit the service, but are left out because the host cannot inject them.
+func (p *Plan) noteUnsupported(s *metrics.Summary) {
+	var kinds []string
+	for _, err := range joined.Split(p.LeftOut) {
+		if unsupported, ok := errors.AsType[*fault.UnsupportedError](err); ok {
+			kinds = each.AppendNew(kinds, unsupported.Fault)
+		}
+	}
+	if len(kinds) > 0 {
+		s.AddNote(metrics.LabNote, "not tested on this host (chaosctl doctor says why): "+strings.Join(kinds, ", "))
+	}
 }

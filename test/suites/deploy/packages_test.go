@@ -67,7 +67,7 @@ func (u user) chaosctl(t *testing.T, args ...string) string {
 func (u user) runMainJob(t *testing.T, id string) {
 	t.Helper()
 	if out := u.chaosctl(t, "run", "--fault", "kill_primary_mid_write", "--cycles", "2", "--seed", "1", "--id", id,
-		"--max-recovery", "1m", "--quorum-timeout", "2s"); !strings.Contains(out, "PASS  "+id+"  2 of 2 cycles") {
+		"--max-recovery", "1m", "--quorum-timeout", "2s"); !strings.Contains(out, "PASS  "+id+"  no problem in 2 cycles") {
 		t.Fatalf("the campaign did not pass:\n%s", out)
 	}
 }

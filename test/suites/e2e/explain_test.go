@@ -89,7 +89,8 @@ func TestLossAtAPowerCutTellsItsStoryAndCanBeSent(t *testing.T) {
 	p := newLazyProject(t, "")
 	failed := p.run(t, currentUser(), "run", "--system", "store.yaml", "--fault", "power_cut", "--cycles", "2", "--out", "runs", "--id", "it")
 	failed.wantStatus(t, 1)
-	wantPhrases(t, "the result", failed.stdout, "broken guarantees: durable, synced", "1. Acknowledged writes are lost", "ledger.dat: ")
+	wantPhrases(t, "the result", failed.stdout, "1. Acknowledged writes are lost", "ledger.dat: ")
+	wantPhrases(t, "the details", p.run(t, currentUser(), "check", "--verbose", "runs/it").stdout, "broken guarantees: durable, synced")
 	shown := p.explain(t, failed.stdout)
 	wantPhrases(t, "show", shown, "lost power", "written, never synced", "before the power cut", "warning: <b>recovery</b> found")
 	if strings.Count(shown, "\n") > 30 || strings.Contains(shown, "settle_a took") {

@@ -41,7 +41,7 @@ func TestInstalledServersAreTrusted(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(w.dir, "both.yaml"), []byte(strings.Replace(installedServers, "HOST_IPC", ipc, 1)), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	r := w.run(t, u, "run", "--system", "both.yaml", "--cycles", "3", "--parallel", "1")
+	r := w.run(t, u, "run", "--system", "both.yaml", "--cycles", "3", "--parallel", "1", "--verbose")
 	r.wantStatus(t, 0)
 	r.wantOutput(t, "trusted: db, sql")
 	if got := r.summary(t).Search.Trusted; !slices.Equal(got, []string{"db", "sql"}) {

@@ -49,7 +49,7 @@ queue:
 					t.Errorf("%v ended with %d, want %d and %q:\n%s%s", args, r.status, status, text, r.stdout, r.stderr)
 				}
 			}
-			r := w.run(t, currentUser(), "run", "--system", "log.yaml", "--set", "defect="+test.defect, "--seed", "1")
+			r := w.run(t, currentUser(), "run", "--system", "log.yaml", "--set", "defect="+test.defect, "--seed", "1", "--verbose")
 			if r.wantStatus(t, test.status); !says(r.stdout, test.run) {
 				t.Errorf("run does not say %q:\n%s%s", test.run, r.stdout, r.stderr)
 			}
@@ -61,7 +61,7 @@ queue:
 			if f := finding(t, r.records(t)[0], "offset_conflicts"); !strings.Contains(f.Reason, "took the offset of another") {
 				t.Errorf("got %+v", f)
 			}
-			expect(1, "offset_conflicts", "check", r.campaign(t))
+			expect(1, "offset_conflicts", "check", "--verbose", r.campaign(t))
 			if shown := w.run(t, currentUser(), "show", r.campaign(t)); !strings.Contains(shown.stdout, "was never delivered to group") {
 				t.Errorf("show names no lost record:\n%s", shown.stdout)
 			}
