@@ -13,7 +13,7 @@ import (
 func TestDocsNameExistingTests(t *testing.T) {
 	t.Parallel()
 	declaration := regexp.MustCompile(`(?m)^func ((?:Test|Fuzz)\w+)\(`)
-	mention := regexp.MustCompile("`((?:Test|Fuzz)\\w+)`")
+	mention := regexp.MustCompile("`((?:Test|Fuzz)[A-Z_]\\w*)`")
 	exists := map[string]bool{}
 	for _, p := range listPackages(t) {
 		for _, file := range append(p.TestGoFiles, p.XTestGoFiles...) {

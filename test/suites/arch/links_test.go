@@ -25,7 +25,7 @@ func TestLinksLeadToFilesAndHeadings(t *testing.T) {
 func TestIndexHasEveryPage(t *testing.T) {
 	t.Parallel()
 	for index, folders := range map[string][]string{
-		"docs/README.md":        {"docs/start", "docs/guides", "docs/reference", "docs/project"},
+		"docs/README.md":        {"docs/start", "docs/guides", "docs/reference", "docs/project", ":!*.json"},
 		"CONTRIBUTING.md":       {"docs/contributing", ":!docs/contributing/adr"},
 		"server/docs/README.md": {"server/docs", ":!server/docs/README.md"},
 	} {

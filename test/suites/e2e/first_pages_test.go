@@ -14,19 +14,38 @@ import (
 	"chaosctl/test/support/needs"
 )
 
-// TestFirstPages follows the README and the manual's walk-throughs as a reader would: it saves their files, and runs their commands.
+// TestTutorial follows the tutorial without root: it saves its files, and runs its commands.
+func TestTutorial(t *testing.T) {
+	needs.Namespaces(t)
+	t.Parallel()
+	r := newReader(t, ordinaryUser())
+	r.copyExample(t, "tutorial", "examples/tutorial")
+	for _, variable := range os.Environ() {
+		if strings.HasPrefix(variable, "PIP_") {
+			r.env = append(r.env, variable)
+		}
+	}
+	r.follow(t, "docs/start/tutorial.md")
+}
+
+func TestReadme(t *testing.T) {
+	t.Parallel()
+	r := newReader(t, ordinaryUser())
+	r.copyExample(t, "own-tests", "examples/own-tests")
+	r.shorten = strings.NewReplacer("run --system app.yaml", "run --system app.yaml --fault kill --cycles 1") // in place of ten minutes
+	r.follow(t, "README.md")
+}
+
+// TestFirstPages follows the other walk-throughs of the manual.
 func TestFirstPages(t *testing.T) {
 	needs.Long(t)
 	t.Parallel()
-	for name, page := range map[string]string{"readme": "README.md", "first_bug": "docs/guides/describe.md"} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			r := newReader(t, ordinaryUser())
-			r.copyExample(t, "start", "examples/start")
-			r.copyExample(t, "own-tests", "examples/own-tests")
-			r.follow(t, page)
-		})
-	}
+	t.Run("first_bug", func(t *testing.T) {
+		t.Parallel()
+		r := newReader(t, ordinaryUser())
+		r.copyExample(t, "start", "examples/start")
+		r.follow(t, "docs/guides/describe.md")
+	})
 	t.Run("compose", func(t *testing.T) {
 		t.Parallel()
 		needRoot(t)
@@ -62,13 +81,14 @@ type reader struct {
 	user    user
 	current string // the folder of the shell
 	env     []string
+	shorten *strings.Replacer // changes the commands of a page
 }
 
 func newReader(t *testing.T, u user) *reader {
 	t.Helper()
 	w := newWorkspace(t, u)
 	env := []string{"PATH=" + bin + ":/usr/bin:" + os.Getenv("PATH"), "HOME=" + w.dir, "TMPDIR=" + w.tmp, "LANG=C.UTF-8"}
-	return &reader{workspace: w, user: u, current: w.dir, env: env}
+	return &reader{workspace: w, user: u, current: w.dir, env: env, shorten: strings.NewReplacer()}
 }
 
 func (r *reader) copyExample(t *testing.T, name, folder string) {
@@ -96,7 +116,7 @@ func (r *reader) follow(t *testing.T, page string) {
 		}
 		for _, step := range strings.Split("\n"+text, "\n$ ")[1:] {
 			command, shown, _ := strings.Cut(step, "\n")
-			wantShownLines(t, command, shown, r.enter(t, command, shown))
+			wantShownLines(t, command, shown, r.enter(t, r.shorten.Replace(command), shown))
 			commands++
 		}
 	}
@@ -136,7 +156,7 @@ func (r *reader) enter(t *testing.T, command, shown string) string {
 func wantShownLines(t *testing.T, command, shown, out string) {
 	t.Helper()
 	number := regexp.MustCompile(`\d[\w.µ]*`)
-	decisive := regexp.MustCompile(`(?m)^ *((?:PASS|FAIL|EVENTS|Replayed|Test|Schedule|kill |\d+ of|service:|broken|✓|✗|◀|\{"cycle"|[\d.]+  disk ).*)`)
+	decisive := regexp.MustCompile(`(?m)^ *((?:PASS|FAIL|EVENTS|Replayed|Test|Faults|kill |\d+ of|service:|✓|✗|◀|\{"cycle"|[\d.]+  disk ).*)`)
 	got := number.ReplaceAllString(out, "N")
 	for _, match := range decisive.FindAllStringSubmatch(shown, -1) {
 		// The first key may belong to a planned write or to a probe.

@@ -1,0 +1,9 @@
+"""Runs the commands of Django for the shop of docs/start/tutorial.md."""
+
+import os
+import sys
+
+from django.core.management import execute_from_command_line
+
+os.environ.setdefault("DJANGO_SETTINGS_MODULE", "shop.settings")
+execute_from_command_line(sys.argv)
