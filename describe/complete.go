@@ -27,8 +27,15 @@ func complete(d *Definition, m *mistakes) {
 	hasKeys := d.Write != nil || cmp.Or(d.Read, d.ReadAll, d.Delete) != nil
 	hasOtherLoad := d.isApplication() || d.Queue != nil || d.Lock != nil
 	needsNoKeys := d.needsNoWorkload || d.hasOnlyNodes() || hasOtherLoad && !hasKeys
-	check(d.Write != nil || d.Client != nil || needsNoKeys, "write", "it is missing: it says how a client writes a key")
-	check(d.readsKeys() || d.ReadAll != nil || d.Watch != nil || needsNoKeys, "read", "read and read_all are missing: one of them is needed to find lost writes")
+	switch {
+	case needsNoKeys:
+	case !hasKeys && d.Client == nil && d.Watch == nil:
+		m.add("operations", "it is missing: say what clients do, or give a store write and read. To use your own tests, name their command: "+
+			"chaosctl up --system FILE -- COMMAND tries them, and run in place of up adds faults")
+	default:
+		check(d.Write != nil || d.Client != nil, "write", "it is missing: it says how a client writes a key")
+		check(d.readsKeys() || d.ReadAll != nil || d.Watch != nil, "read", "read and read_all are missing: one of them is needed to find lost writes")
+	}
 	check(d.Tmp == "" || d.Tmp == privatetmp.Private || d.Tmp == privatetmp.Host, "tmp", "%q must be private or host", d.Tmp)
 	d.Name = cmp.Or(d.Name, "custom")
 	if _, err := expand.Words(d.Version, expand.Variables{}); d.Version != "" && err != nil {

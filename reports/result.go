@@ -146,7 +146,7 @@ func (r result) footer() []screen.Paragraph {
 		details = []string{cmp.Or(r.style.Program, "chaosctl"), "check --verbose", ShellPath(printable(run))}
 	}
 	all = append(all, screen.Command("Details    ", details...))
-	all = append(all, screen.Verbatim(r.AcceptingLines()...).Worth(worthCommand-1))
+	all = append(all, screen.Verbatim(r.AcceptingLines()...).Worth(worthEvidence-1))
 	if r.omitsEntries && len(r.known.entries) > 0 {
 		return append(all, paragraph("Accept     ", "the details have the lines that make these failures known"))
 	}

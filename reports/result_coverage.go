@@ -81,8 +81,11 @@ func (r result) describeRest() string {
 	if targets.Tried == targets.Seen {
 		return ""
 	}
-	percent := max(1, 100*(targets.Seen-targets.Tried)/targets.Seen)
-	return fmt.Sprintf("%d %% of the faults that it had planned; a longer --for tries more", percent)
+	text := fmt.Sprintf("%d %% of the faults that it had planned", max(1, 100*(targets.Seen-targets.Tried)/targets.Seen))
+	if r.Stopped == "" {
+		text += "; a longer --for tries more"
+	}
+	return text
 }
 
 // listing returns the first of some findings that fail no cycle. Beside a problem, the screen has room for one.
@@ -209,7 +212,7 @@ func (r result) searched() (tested, missed []string) {
 	if targets := r.Search.Targets; targets != nil {
 		missed = slices.Concat(targets.Gaps, []string{targets.DescribeLongFaults()}, missed)
 		if targets.Requests > 0 {
-			requests = fmt.Sprintf("they hit %d of the %d different requests that the service sends", targets.RequestsTried, targets.Requests)
+			requests = fmt.Sprintf("they hit %d of %d different queries and calls between the roles", targets.RequestsTried, targets.Requests)
 		}
 	}
 	return []string{inOneLine(listOf(countOf(total, "fault")+": ", had)), requests, r.Decision}, missed

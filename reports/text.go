@@ -101,6 +101,9 @@ func describeExtent(s metrics.Summary) string {
 	default:
 		outcome = "no problem in " + countOf(cycles, "cycle")
 	}
+	if warnings := len(s.Database.DescribeDifferences()) + len(s.Races.DescribeErrors()); warnings > 0 {
+		outcome += ", " + countOf(warnings, "warning")
+	}
 	return strings.TrimRight(fmt.Sprintf("%s  %s  %s", s.CampaignID, outcome, formatSeconds(s.DurationS)), " ")
 }
 

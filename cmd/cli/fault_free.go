@@ -169,7 +169,13 @@ func (env Env) checkSystem(c *cli.Context) error {
 	default:
 		fmt.Fprintf(env.Stderr, "The logs of the nodes are not kept: %v; choose a folder with --%s\n", err, flagLogs)
 	}
-	task.Progress = func(line string) { fmt.Fprintln(env.Stderr, " ", oneLine(line)) }
+	isShown := map[string]bool{} // each restart waits for the same things
+	task.Progress = func(line string) {
+		if !isShown[line] {
+			isShown[line] = true
+			fmt.Fprintln(env.Stderr, " ", oneLine(line))
+		}
+	}
 	steps, failed := []checksystem.Step{}, false
 	style := env.terminalStyle()
 	err = runFaultFree(env, c, task, func(s checksystem.Step) {

@@ -64,7 +64,7 @@ const defaultReadyTimeout = 10 * time.Second
 // ReadyContext returns a context that ends when started nodes must be ready.
 func (s Settings) ReadyContext(ctx context.Context) (context.Context, context.CancelFunc) {
 	timeout := cmp.Or(s.ReadyTimeout, defaultReadyTimeout)
-	return context.WithTimeoutCause(ctx, timeout, fmt.Errorf("not ready within %v (node.ready_timeout of a description)", timeout))
+	return context.WithTimeoutCause(ctx, timeout, fmt.Errorf("not ready within %v (ready_timeout of a description)", timeout))
 }
 
 // RestartLimit bounds the start of a node after a fault. It exceeds the recovery limit, so that the history proves a start that takes
@@ -76,7 +76,7 @@ func (s Settings) RestartLimit() time.Duration {
 // RestartContext returns a context that ends when restarted nodes must be ready.
 func (s Settings) RestartContext(ctx context.Context) (context.Context, context.CancelFunc) {
 	limit := s.RestartLimit()
-	return context.WithTimeoutCause(ctx, limit, fmt.Errorf("not ready within %v (--max-recovery, or node.ready_timeout of a description)", limit))
+	return context.WithTimeoutCause(ctx, limit, fmt.Errorf("not ready within %v (--max-recovery, or ready_timeout of a description)", limit))
 }
 
 // expectations returns the settings that the verdict of a cycle depends on.

@@ -52,7 +52,7 @@ func (w *witness) start(ctx context.Context, number int) error {
 		Node: number, Signaled: before.sentAt, Started: w.moment.Elapsed(), Ready: history.Never, Rejoined: history.Never, Joined: true,
 	}
 	timeout := cmp.Or(w.moment.ReadyTimeout, defaultReadyTimeout)
-	ready, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("not ready within %v (--max-recovery, or node.ready_timeout of a description)", timeout))
+	ready, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("not ready within %v (--max-recovery, or ready_timeout of a description)", timeout))
 	defer cancel()
 	err := n.member.Start(ready)
 	n.Process.set(n.member.Process())
