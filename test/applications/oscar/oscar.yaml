@@ -17,7 +17,7 @@ roles:
   db:
     system: postgres
     setup: psql -q --single-transaction --file {{.Folder}}/../../../bin/tools/oscar-shop/dump.sql
-  mail: {command: "/usr/bin/python3 -W ignore -m smtpd -n -c DebuggingServer 0.0.0.0:8025", port: 8025, external: true}
+  mail: {system: smtp}
 headers: {Content-Type: application/x-www-form-urlencoded, X-CSRFToken: "{{.Values.csrf}}"}
 login:
   - {request: GET /password-reset/, save: &csrf {csrf: 'capture("csrfmiddlewaretoken\" value=\"(?<v>[^\"]+)").v'}}
