@@ -162,9 +162,7 @@ func (d *databaseObserver) comparePair(ctx context.Context, plan race.Plan, wind
 	if d.observer != nil {
 		d.learn(ctx)
 	}
-	return d.observer.ComparePair(ctx, effects.PairOptions{
-		Pair: plan.Pair, Window: window, IsHurried: plan.Holds == race.FirstHolds, BeginProof: func() func() { return d.stall.begin("") },
-	})
+	return d.observer.ComparePair(ctx, effects.PairOptions{Pair: plan.Pair, Window: window, IsHurried: plan.Holds == race.FirstHolds})
 }
 
 func (d *databaseObserver) record() {

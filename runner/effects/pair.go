@@ -28,8 +28,6 @@ type PairOptions struct {
 	Window string // the ID of its fault
 	// IsHurried leaves out the tables that change after a response, and so needs no wait for the workers.
 	IsHurried bool
-	// BeginProof is called before a wait for damage.
-	BeginProof func() (end func())
 }
 
 // PairComparison compares the races of a pair with its serial orders. Nil compares nothing, and finds no difference.
@@ -155,7 +153,7 @@ func (c *PairComparison) Judge(ctx context.Context, races ...PairRun) (hasFailed
 
 // awaitRepair takes any change at a place that differs for a repair.
 func (c *PairComparison) awaitRepair(ctx context.Context, e history.Effect) (isRepaired bool, _ error) {
-	defer c.options.BeginProof()()
+	defer c.observer.BeginProof(e)()
 	before := c.Settle(ctx) // with the work of the later steps
 	if before == nil {
 		return false, errUndecided

@@ -33,6 +33,7 @@ type app struct {
 	hold    *hold
 	races   history.Races
 	held    []string
+	isOver  bool
 	isWrong func(*app) bool // an invariant; may be nil
 }
 
@@ -118,7 +119,7 @@ func (a *app) Send(_ context.Context, _ string, cue *load.Cue) history.Operation
 
 func (a *app) WarmUp(context.Context, bool) {}
 func (a *app) WaiveBroken(context.Context)  {}
-func (a *app) IsOver() bool                 { return false }
+func (a *app) IsOver() bool                 { return a.isOver }
 func (a *app) Elapsed() time.Duration       { return time.Since(a.started) }
 
 func (a *app) IsUndamaged(context.Context) bool { return a.isWrong == nil || !a.isWrong(a) }

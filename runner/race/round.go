@@ -81,8 +81,8 @@ func (r *Round) Run(ctx context.Context) error {
 		return err
 	}
 	holds := choose(r.Holds, usual(r.traces[firstBefore]), usual(r.traces[ofSecond]))
-	for _, at := range holds {
-		if r.IsOver() || r.try(ctx, at) != nil {
+	for _, at := range holds { // the serial runs have cost more than a hold, so even a late round gets its first one
+		if r.try(ctx, at) != nil || r.IsOver() {
 			break
 		}
 	}

@@ -114,9 +114,9 @@ func run(t *testing.T, a *app, isOtherClient bool) (differences []string) {
 	plan := race.Plan{Pair: history.Pair{First: step, Second: step, IsOtherClient: isOtherClient}, Holds: race.AllHolds}
 	o := &effects.Observer{
 		Service: database{app: a}, Knowledge: &effects.Knowledge{IsLearned: true}, Cluster: &effects.Cluster{},
-		Config: effects.Config{Patience: 5 * time.Second, IsOver: a.IsOver},
+		Config: effects.Config{Patience: 5 * time.Second, IsOver: a.IsOver, BeginProof: func(history.Effect) func() { return func() {} }},
 	}
-	compared := o.ComparePair(t.Context(), effects.PairOptions{Pair: plan.Pair, BeginProof: func() func() { return func() {} }})
+	compared := o.ComparePair(t.Context(), effects.PairOptions{Pair: plan.Pair})
 	if err := (&race.Round{Service: a, Plan: plan, Database: compared}).Run(t.Context()); err != nil {
 		t.Error(err)
 	}
@@ -193,6 +193,20 @@ func TestBrokenInvariantEndsTheRoundAtItsHold(t *testing.T) {
 		a.isWrong = func(a *app) bool { return len(a.tables["payments"]) > len(a.tables["invoices"]) }
 		if got := run(t, a, false); len(got) > 0 || len(a.held) != 1 || a.races.Last.Request != "web → db: INSERT INTO payments" {
 			t.Errorf("differences %q after the holds %q, the last one at %q", got, a.held, a.races.Last.Request)
+		}
+	})
+}
+
+func TestLateRoundGetsOnlyItsFirstHold(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := newApp(payChecked(payBlindly))
+		a.isOver = true
+		got := run(t, a, false)
+		if want := []string{"done twice: payments, damage []"}; !slices.Equal(got, want) { // it has had no time for a repair
+			t.Errorf("the differences are %q, want %q", got, want)
+		}
+		if held := slices.Compact(a.held); !slices.Equal(held, []string{"INSERT INTO payments"}) {
+			t.Errorf("the holds are %q", held)
 		}
 	})
 }

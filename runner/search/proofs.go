@@ -73,7 +73,7 @@ func (g *Generator) Stall(c Cycle, number int, window string, damage metrics.Sig
 	c.moves[i].hasStalled = true
 	t := c.moves[i].target
 	t.isStalled = true
-	if damage != "" {
+	if damage != "" && !t.isRace { // a race proves nothing about the same damage after a fault
 		t.damage = damage
 		g.proofs.awaited = append(g.proofs.awaited, t)
 	}
