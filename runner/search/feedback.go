@@ -92,7 +92,8 @@ func scale(d time.Duration, factor float64) time.Duration { return time.Duration
 //
 // It adds the targets that the record's profile reveals. It then cancels the bookings of the cycle, and charges again each move that
 // the cycle has reached, scaled by the measured time. A miss costs Tuning.WasteFactor times as much, and so does each move of a cycle
-// that has only repeated a failure. The wait for a failure costs nothing during the head start of the sweep, or two bugs would end that.
+// that has only repeated a failure. The wait for a failure costs nothing in a race or during the head start of the sweep. Otherwise two
+// bugs would use up the time of either.
 func (g *Generator) Learn(c Cycle, r metrics.Record) (tried []string) {
 	g.observe(r, c.load, c.Observes == profile.Operations)
 	g.outages.addBacklog(c.moves[0].target, r)
@@ -125,6 +126,8 @@ func (g *Generator) Learn(c Cycle, r metrics.Record) (tried []string) {
 		switch {
 		case b.hasHeadStart && r.Verdict == metrics.Fail:
 			g.sweep.waited += max(0, cost-b.cost)
+			cost = min(cost, b.cost)
+		case t.isRace && r.Verdict == metrics.Fail:
 			cost = min(cost, b.cost)
 		case isRepeat || !hasHit:
 			cost = scale(cost, g.tuning.WasteFactor)

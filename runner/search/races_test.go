@@ -2,10 +2,13 @@ package search_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
+	"time"
 
 	"chaosctl/metrics/history"
 	"chaosctl/runner/race"
+	"chaosctl/runner/schedule"
 )
 
 // races runs a search on a shop with two pairs, and returns its rounds with a race.
@@ -44,5 +47,25 @@ func TestPairThatHasFailedGetsNoSecondRound(t *testing.T) {
 	got := races(t, func(c *campaign) { c.failsAt = "client=other" })
 	if slices.Contains(got, "race(step=2,client=other,shared=0)") || !slices.Contains(got, "race(step=2)") {
 		t.Errorf("the races are %q", got)
+	}
+}
+
+func TestProofOfARaceDoesNotDelayTheOtherPairs(t *testing.T) {
+	cyclesBeforeSecondPair := func(slowAt string) int {
+		order := history.OperationStep{Operation: "order", Number: 2}
+		c := shop()
+		c.survey.Pairs = []history.Pair{{First: order, Second: order, Shared: 1}, {First: order, Second: order, IsOtherClient: true}}
+		c.failsAt = "race(step=2,holds=first"
+		c.slowAt = slowAt
+		config := shopConfig(t, 1)
+		config.For = 2 * time.Minute
+		config.Kinds = append(config.Kinds, race.Kind())
+		return slices.IndexFunc(c.run(t, withOffers(t, config), 12).schedules, func(s schedule.Schedule) bool {
+			return race.IsIn(s) && strings.Contains(s.Faults()[0].Brief(), "client=other")
+		})
+	}
+	want := cyclesBeforeSecondPair("")
+	if got := cyclesBeforeSecondPair("race(step=2,holds=first"); got != want || want < 0 {
+		t.Errorf("the second pair has cycle %d after a slow failure, and cycle %d after a quick one", got, want)
 	}
 }
