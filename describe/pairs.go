@@ -1,7 +1,6 @@
 package describe
 
 import (
-	"cmp"
 	"maps"
 	"reflect"
 	"slices"
@@ -41,11 +40,13 @@ func (a applicationAdapter) Pairs() []history.Pair {
 		}
 	}
 	all := slices.Concat(twice, siblings, neighbors, rivals)
+	// The last steps of the operations get all their pairs first, because the earlier ones mostly prepare those.
+	slices.SortStableFunc(all, func(p, q history.Pair) int { return a.requests.stepsAfter(p.First) - a.requests.stepsAfter(q.First) })
 	return all[:min(len(all), maxPairs)]
 }
 
-// changingSteps returns each different step that changes something, in the shortest operation that has it. The last steps of the
-// operations come first, because the earlier ones mostly prepare those. Among them, those with more preparation do.
+// changingSteps returns each different step that changes something, in the shortest operation that has it. Those with more preparation
+// come first.
 func (r *requests) changingSteps() (all []history.OperationStep) {
 	length := func(name string) int { return len(r.operations[name].steps) }
 	names := slices.Sorted(maps.Keys(r.operations))
@@ -58,9 +59,12 @@ func (r *requests) changingSteps() (all []history.OperationStep) {
 			}
 		}
 	}
-	later := func(s history.OperationStep) int { return length(s.Operation) - s.Number }
-	slices.SortStableFunc(all, func(a, b history.OperationStep) int { return cmp.Or(later(a)-later(b), b.Number-a.Number) })
+	slices.SortStableFunc(all, func(a, b history.OperationStep) int { return b.Number - a.Number })
 	return all
+}
+
+func (r *requests) stepsAfter(s history.OperationStep) int {
+	return len(r.operations[s.Operation].steps) - s.Number
 }
 
 // commonSteps counts the equal steps with which two operations begin.

@@ -40,6 +40,22 @@ func TestPairsOfADescription(t *testing.T) {
 	}
 }
 
+func TestPairsOfPreparingStepsComeLast(t *testing.T) {
+	t.Parallel()
+	const operations = `node: {command: sleep 1}
+operations:
+  book: [{request: POST /shows, save: {id: .id}}, "POST /shows/{{.Values.id}}/{{.Key}}"]
+`
+	system, _ := open(t, operations, serve(t, func(http.ResponseWriter, *http.Request) {}))
+	var steps []int
+	for _, p := range system.(application.Pairer).Pairs() {
+		steps = append(steps, p.First.Number)
+	}
+	if !slices.Equal(steps, []int{2, 2, 2, 1, 1}) {
+		t.Errorf("the pairs hold the steps %v", steps)
+	}
+}
+
 func TestRivalKeepsTheObjectAndTheSmallChoices(t *testing.T) {
 	t.Parallel()
 	type booking struct {
