@@ -82,19 +82,21 @@ func (r *raceRound) Send(ctx context.Context, name string, cue *load.Cue) histor
 }
 
 // WarmUp implements race.Service. The failure of the race also stands for the user that its damage has blocked.
-func (r *raceRound) WarmUp(ctx context.Context, mayReplace bool) {
+func (r *raceRound) WarmUp(ctx context.Context, mayReplace bool) (hasReplaced bool) {
 	for i, step := range []history.OperationStep{r.pair.First, r.pair.Second} {
 		isSecond := i == 1
 		if isSecond && !r.pair.IsOtherClient {
-			return
+			break
 		}
 		op := r.clients.Send(ctx, step.Operation, nil, isSecond)
 		if monitor := r.work.liveness.monitor; op.Outcome != history.OK && mayReplace && monitor != nil {
 			monitor.ExcuseUser(op.Process)
 			r.clients.Replace(isSecond)
 			r.clients.Send(ctx, step.Operation, nil, isSecond)
+			hasReplaced = true
 		}
 	}
+	return hasReplaced
 }
 
 // RequestsSince implements race.Service. It follows the calls from the serving nodes, and so leaves out the polls of workers.

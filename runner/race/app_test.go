@@ -35,6 +35,8 @@ type app struct {
 	held    []string
 	isOver  bool
 	isWrong func(*app) bool // an invariant; may be nil
+
+	isLoserBlocked bool // a user whom the handler has refused is no longer served
 }
 
 type logged struct {
@@ -117,10 +119,15 @@ func (a *app) Send(_ context.Context, _ string, cue *load.Cue) history.Operation
 	return history.Operation{}
 }
 
-func (a *app) WarmUp(context.Context, bool) {}
-func (a *app) WaiveBroken(context.Context)  {}
-func (a *app) IsOver() bool                 { return a.isOver }
-func (a *app) Elapsed() time.Duration       { return time.Since(a.started) }
+func (a *app) WarmUp(_ context.Context, mayReplace bool) (hasReplaced bool) {
+	hasReplaced = mayReplace && a.isLoserBlocked
+	a.isLoserBlocked = a.isLoserBlocked && !hasReplaced
+	return hasReplaced
+}
+
+func (a *app) WaiveBroken(context.Context) {}
+func (a *app) IsOver() bool                { return a.isOver }
+func (a *app) Elapsed() time.Duration      { return time.Since(a.started) }
 
 func (a *app) IsUndamaged(context.Context) bool { return a.isWrong == nil || !a.isWrong(a) }
 

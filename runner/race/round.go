@@ -31,7 +31,7 @@ type Service interface {
 	// Send runs an operation as one of two clients. The second one gets the cue that has a first.
 	Send(ctx context.Context, name string, cue *load.Cue) history.Operation
 	// WarmUp lets both clients run their operations. With mayReplace, a new user takes the place of one that is no longer served.
-	WarmUp(ctx context.Context, mayReplace bool)
+	WarmUp(ctx context.Context, mayReplace bool) (hasReplaced bool)
 	// RequestsSince returns the requests that the serving nodes have caused since a time.
 	RequestsSince(since time.Duration) []Request
 	// Hold keeps the next such request from its server, and closes held when it has come. release returns nil if it has not.
@@ -63,6 +63,8 @@ type Round struct {
 	traces         map[string][][]Request // of the step that comes first, by order
 	latency        time.Duration          // the longest one of a serial step
 	hasSerialError bool
+	hasAskedLoser  bool // whether it is still served after a serial order
+	blocksLoser    bool // it was not
 	races          history.Races
 }
 

@@ -210,3 +210,18 @@ func TestLateRoundGetsOnlyItsFirstHold(t *testing.T) {
 		}
 	})
 }
+
+func TestUserWhomASerialOrderBlocksIsReplacedAfterEachRace(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := newApp(locked(func(a *app, item int) int {
+			if !a.claim(item) {
+				a.isLoserBlocked = true
+				return 409
+			}
+			return 200
+		}))
+		if got := run(t, a, true); len(got) > 0 || len(a.held) == 0 || a.isLoserBlocked {
+			t.Errorf("differences %q after the holds %q; a user is left blocked: %v", got, a.held, a.isLoserBlocked)
+		}
+	})
+}

@@ -108,7 +108,23 @@ func (r *Round) run(ctx context.Context, order string, send func(first, second *
 	run.Racers = [2]history.Racer{first.Racer, second.Racer}
 	run.Operations = [2]history.Operation{first.operation, second.operation}
 	run.IsSameRequest = first.request == second.request
+	r.replaceBlockedLoser(ctx, run)
 	return run, context.Cause(ctx)
+}
+
+// replaceBlockedLoser keeps a race from getting the blame for a consequence that a serial order has too.
+//
+// Suppose that two customers put the last item into their baskets, and one buys it. The other is rightly refused, and stays so until they
+// empty their basket, which the description never does. So each run of that pair needs a new customer in their place.
+func (r *Round) replaceBlockedLoser(ctx context.Context, run effects.PairRun) {
+	hasSerialLoser := run.Order != "" && r.IsOtherClient && run.Racers[0].IsAcknowledged != run.Racers[1].IsAcknowledged
+	switch {
+	case r.blocksLoser:
+		r.WarmUp(ctx, true)
+	case hasSerialLoser && !r.hasAskedLoser:
+		r.hasAskedLoser = true
+		r.blocksLoser = r.WarmUp(ctx, true)
+	}
 }
 
 // The serial orders. A is the first step of the pair, and B the second.

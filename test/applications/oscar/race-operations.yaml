@@ -1,11 +1,8 @@
-# The operation creates a product with one item in stock, and orders it. It first takes sold-out products from the open baskets, because
-# their customers could not check out again.
+# The operation creates a product with one item in stock, and orders it.
 operations:
   last_item:
     - command: >-
-        psql -XqAt -h {{.Roles.db.Host}} -U postgres -c "DELETE FROM basket_line USING basket_basket b, partner_stockrecord s
-        WHERE b.id = basket_id AND b.status = 'Open' AND s.id = stockrecord_id AND num_allocated >= num_in_stock;
-        WITH product AS (
+        psql -XqAt -h {{.Roles.db.Host}} -U postgres -c "WITH product AS (
         INSERT INTO catalogue_product (structure, is_public, title, slug, description, product_class_id, is_discountable, priority, date_created, date_updated)
         VALUES ('standalone', true, '{{.Key}}', 'book', '', 1, true, 0, now(), now()) RETURNING id)
         INSERT INTO partner_stockrecord (product_id, partner_id, partner_sku, price_currency, price, num_in_stock, date_created, date_updated)
