@@ -31,6 +31,9 @@ type DatabaseComparison struct {
 	Except       []string             `json:"except,omitempty"`    // as in history.Database
 	// Uncompared has the tables that could not be compared, although a fault has hit a write to them.
 	Uncompared []string `json:"uncompared,omitempty"`
+
+	Unproven    []Signature `json:"unproven,omitempty"` // as in history.Database
+	HasRepaired bool        `json:"repaired,omitempty"` // likewise
 }
 
 // DatabaseDifference is one way in which an operation has left other changes than an undisturbed one.
@@ -172,7 +175,7 @@ func databaseComparisonOf(h *history.History, cycle int) *DatabaseComparison {
 	}
 	c := &DatabaseComparison{
 		IsGuaranteed: d.IsGuaranteed, Compared: d.Compared, Differences: []DatabaseDifference{}, LeftOut: d.LeftOut, Unlearned: d.Unlearned, Problem: d.Problem,
-		Except: d.Except, Uncompared: uncomparedWrites(h),
+		Except: d.Except, Uncompared: uncomparedWrites(h), Unproven: each.Map(d.Unproven, SignatureOfEffect), HasRepaired: d.HasRepaired,
 	}
 	for _, stored := range d.Effects {
 		if e := stored.Without(d.LeftOut); e.Kind() != "" {
@@ -199,6 +202,8 @@ func (c *databaseCounter) add(r Record) {
 	c.sum.Unlearned = withNew(c.sum.Unlearned, d.Unlearned...)
 	c.sum.Except = withNew(c.sum.Except, d.Except...)
 	c.sum.Uncompared = withNew(c.sum.Uncompared, d.Uncompared...)
+	c.sum.Unproven = each.AppendNew(c.sum.Unproven, d.Unproven...)
+	c.sum.HasRepaired = c.sum.HasRepaired || d.HasRepaired
 	c.sum.LeftOut = each.AppendNew(c.sum.LeftOut, d.LeftOut...)
 	for _, difference := range d.Differences {
 		c.sum.add(difference)
@@ -213,6 +218,7 @@ func (c *databaseCounter) summarize(s *Summary) {
 	sum := *c.sum
 	sum.Differences = []DatabaseDifference{}
 	sum.Uncompared = slices.Sorted(slices.Values(sum.Uncompared))
+	sum.Unproven = slices.Sorted(slices.Values(sum.Unproven))
 	sum.Unlearned = slices.Sorted(slices.Values(sum.Unlearned))
 	sum.LeftOut = slices.SortedFunc(slices.Values(sum.LeftOut), func(a, b history.LeftOut) int {
 		return cmp.Or(cmp.Compare(a.String(), b.String()), cmp.Compare(a.Operation, b.Operation))
@@ -237,8 +243,14 @@ func (c *databaseCounter) summarize(s *Summary) {
 		s.Notes = append(s.Notes, "the database was not compared: "+sum.Problem)
 	}
 	shouldHaveCompared := s.Search != nil || sum.Problem != ""
+	unproven := slices.IndexFunc(sum.Unproven, func(damage Signature) bool {
+		return !slices.ContainsFunc(s.Known, func(k KnownSummary) bool { return k.Signature.Matches(damage) })
+	})
 	switch {
 	case s.Verdict != Pass:
+	case unproven >= 0 && !sum.HasRepaired: // a service that repairs its damage is often in the middle of that
+		s.Verdict = Inconclusive
+		s.Reasons = append(s.Reasons, fmt.Sprintf("the time ended while the database had damage (%s): raise --for", sum.Unproven[unproven]))
 	case sum.IsGuaranteed && sum.Compared == 0 && shouldHaveCompared:
 		s.Verdict = Inconclusive
 		s.Reasons = append(s.Reasons, "all_or_nothing was not tested: "+cmp.Or(sum.Problem, "no fault at a request was compared; give the search more time with --for"))

@@ -20,6 +20,10 @@ type Database struct {
 	LeftOut  []LeftOut `json:"left_out,omitempty"`
 	// Unlearned has the operations that were not acknowledged often enough to learn their changes.
 	Unlearned []string `json:"unlearned,omitempty"`
+	// Unproven has the damage whose time for a repair the end of the search has cut short.
+	Unproven []Effect `json:"unproven,omitempty"`
+	// HasRepaired is set if some damage has gone during that time.
+	HasRepaired bool `json:"repaired,omitempty"`
 	// Problem says why the database could not be compared.
 	Problem string `json:"problem,omitempty"`
 	// SpoiledFrom is the start of a retry that only the comparison has asked for, if an invariant did not hold after it.

@@ -175,10 +175,27 @@ func TestHeartbeatIsLeftOut(t *testing.T) {
 	})
 }
 
+func TestDamageAtTheEndOfASearchIsUnproven(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		result := observeFor(t, 3*time.Second, func() *shop { return newShop(signUp(true)) }, nil)
+		if len(result.Effects) > 0 || len(result.Unproven) != 1 || result.Unproven[0].Kind() != history.HalfDone {
+			t.Errorf("got %+v", result)
+		}
+	})
+}
+
 // observe learns on one shop and compares on a new one, as the clusters of a search do.
 func observe(t *testing.T, start func() *shop, except []string) *history.Database {
 	t.Helper()
-	config := effects.Config{Operations: []string{"op"}, Patience: 10 * time.Second, Except: except, IsOver: func() bool { return false }}
+	return observeFor(t, time.Hour, start, except)
+}
+
+// observeFor ends the search some time after the fault.
+func observeFor(t *testing.T, rest time.Duration, start func() *shop, except []string) *history.Database {
+	t.Helper()
+	var hit time.Time
+	config := effects.Config{Operations: []string{"op"}, Patience: 10 * time.Second, Except: except}
+	config.IsOver = func() bool { return !hit.IsZero() && time.Since(hit) > rest }
 	config.LeavesOpen = func(history.Effect) bool { return false }
 	config.BeginProof = func(history.Effect) func() { return func() {} }
 	if start().reads != nil {
@@ -200,6 +217,7 @@ func observe(t *testing.T, start func() *shop, except []string) *history.Databas
 		t.Fatalf("the round is not observed: %+v", second.Result())
 	}
 	s.hitsNext = true
+	hit = time.Now()
 	s.Send(t.Context(), "op")
 	round.End(t.Context(), "window")
 	return second.Result()

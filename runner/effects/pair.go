@@ -132,7 +132,7 @@ func (c *PairComparison) Count(r PairRun) {
 }
 
 // Judge records the difference that some races share, and reports whether it fails the cycle. Call it right after the last one, because
-// the service first gets its time to repair damage. Damage that has not had that time is only listed.
+// the service first gets its time to repair damage. Damage that has not had that time is listed as unproven.
 func (c *PairComparison) Judge(ctx context.Context, races ...PairRun) (hasFailed bool) {
 	o := c.observer
 	e := c.effectOf(races)
@@ -140,9 +140,11 @@ func (c *PairComparison) Judge(ctx context.Context, races ...PairRun) (hasFailed
 	if o.fails(e) {
 		isRepaired, err := c.awaitRepair(ctx, e)
 		if isRepaired {
+			o.result.HasRepaired = true
 			return false
 		}
 		if err != nil {
+			o.result.Unproven = append(o.result.Unproven, e)
 			e.Damage = nil
 		}
 	}

@@ -25,7 +25,8 @@ type Round struct {
 	before *sqlstate.Sample
 	began  time.Duration
 
-	endProof func() // of Config.BeginProof; nil unless the round has begun to prove damage
+	endProof func()         // of Config.BeginProof; nil unless the round has begun to prove damage
+	suspect  history.Effect // that damage
 }
 
 // Begin waits for the work of the earlier operations. It returns nil if the round cannot be observed.
@@ -60,6 +61,12 @@ func (r *Round) End(ctx context.Context, window string) (isLeftOpen bool) {
 	e, err := r.compare(r.Context(ctx))
 	if r.endProof != nil {
 		r.endProof()
+		r.result.HasRepaired = r.result.HasRepaired || err == nil && !r.fails(e)
+		// Work in the background often looks like damage at first.
+		mayBeLate := r.HasWorkers || r.mayWorkLater(attempt{Operation: history.Operation{ID: r.suspect.Operation}})
+		if err != nil && r.IsOver() && !mayBeLate {
+			r.result.Unproven = append(r.result.Unproven, r.suspect)
+		}
 	}
 	switch {
 	case errors.Is(err, errLeftOpen): // the database is quiet, so the next round need not wait for that
@@ -119,6 +126,7 @@ func (r *Round) beginProof(e history.Effect) error {
 		return errLeftOpen
 	default:
 		r.endProof = r.BeginProof(e)
+		r.suspect = e
 	}
 	return nil
 }
