@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"chaosctl/metrics"
+	"chaosctl/metrics/history"
 	"chaosctl/reports/internal/known"
 	"chaosctl/reports/internal/repetition"
 	"chaosctl/reports/internal/screen"
@@ -90,13 +91,14 @@ func (r result) describeRest() string {
 
 // listing returns the first of some findings that fail no cycle. Beside a problem, the screen has room for one.
 func (r result) listing(title string, all []string) (paragraphs []screen.Paragraph) {
-	const worth = worthCommand + 4 // so that the four lines of the first one outlast the commands
 	if len(all) == 0 {
 		return nil
 	}
 	most := 4
-	if len(r.problems) > 0 {
+	worth := worthCommand + 4
+	if len(r.problems) > 0 { // their commands matter more, and the headline counts the warnings
 		most = 1
+		worth = worthCommand - 1
 	}
 	label := fmt.Sprintf("%-*s", labelWidth, title)
 	for i, sentence := range all[:min(len(all), most)] {
@@ -107,7 +109,7 @@ func (r result) listing(title string, all []string) (paragraphs []screen.Paragra
 	if more := len(all) - most; more > 0 {
 		rest = fmt.Sprintf("the details have %d more", more)
 	}
-	return append(paragraphs, paragraph(label, rest).Worth(worth-1))
+	return append(paragraphs, paragraph(label, rest).Worth(worth-2))
 }
 
 func (r result) sortNotes() (advice, ofLab, others []string) {
@@ -136,7 +138,11 @@ func (r result) describeCycles() string {
 	if cycles == 0 {
 		return "nothing: no cycle has ended"
 	}
-	return fmt.Sprintf("%d of %d cycles passed%s, %s", passed, cycles, knownRemark(known.Cycles(r.Summary)), describeLosses(r.Failures, r.Faults...))
+	text := fmt.Sprintf("%d of %d cycles passed%s", passed, cycles, knownRemark(known.Cycles(r.Summary)))
+	if !slices.ContainsFunc(r.Faults, func(f metrics.FaultSummary) bool { return f.Family != history.Drivers }) { // nobody counts their writes
+		return text
+	}
+	return text + ", " + describeLosses(r.Failures, r.Faults...)
 }
 
 // maxUsefulBound is the largest fraction of lossy cycles that is worth ruling out. It takes 29 cycles.

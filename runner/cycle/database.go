@@ -175,7 +175,9 @@ func (d *databaseObserver) record() {
 
 // observe runs a round. It compares the database if the round has one operation, and one fault that only hits a request.
 func (d *databaseObserver) observe(ctx context.Context, round schedule.Round, run func(context.Context) error) error {
-	if aim, isAimed := aimOf(round); d.observer == nil || !isAimed || aim.request == "" || !d.rest(ctx) {
+	aim, isAimed := aimOf(round)
+	hitsOneRequest := isAimed && aim.request != "" && round.Faults[0].Param("each") != "true"
+	if d.observer == nil || !hitsOneRequest || !d.rest(ctx) {
 		d.sampler.Close()
 		err := run(ctx)
 		d.skip(round)

@@ -7,6 +7,7 @@ import (
 	"chaosctl/internal/input/faultexpr"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
+	"chaosctl/runner/repeat"
 )
 
 func TestHalfDoneWorkIsTriedAtEachPresentRequest(t *testing.T) {
@@ -16,19 +17,24 @@ func TestHalfDoneWorkIsTriedAtEachPresentRequest(t *testing.T) {
 		settings = ` with(burst=1)`
 		want     = kept + ` then at once on operation "order" drop_acks(request="INSERT INTO orders",count=1)` +
 			` then at once on operation "order" drop_acks(request=COMMIT,count=1)` + settings
+		varied = `on operation "order" reset_connections(request="INSERT INTO orders",count=1)` +
+			` then at once on operation "order" reset_connections(request=COMMIT,count=1)`
 	)
-	for outcome, isStillBroken := range map[metrics.Recurrence]bool{metrics.Fixed: false, metrics.SameFailure: true} {
+	for failing, outcome := range map[string]metrics.Recurrence{"": metrics.Fixed, want: metrics.SameFailure, varied: metrics.SameFailure} {
 		half := task(1, 1)
 		half.Checker = metrics.AllOrNothingCheck
 		half.Schedule = kept + " then at once " + gone + " then at once " + gone + settings
 		half.Substitutes = [][]string{{`on operation "order" drop_acks(request=*,each=true,count=1)` + settings}}
+		half.Variations = []repeat.Variation{
+			{Name: "if the request is lost", Schedule: `on operation "order" reset_connections(request=*,each=true,count=1)`, Tries: 1, IsOfSubstitutes: true},
+		}
 		tally := replay(half, func(r *metrics.Record) {
 			r.Findings[0].Checker = metrics.AllOrNothingCheck
 			r.FaultWindows = windowsWithout("COMMIT after", r.FaultSpec)
-			if r.FaultSpec != half.Schedule && r.FaultSpec != want {
+			if r.FaultSpec != half.Schedule && r.FaultSpec != want && r.FaultSpec != varied {
 				t.Fatalf("got the substitute\n%s\nwant\n%s", r.FaultSpec, want)
 			}
-			if r.FaultSpec == want && isStillBroken {
+			if r.FaultSpec == failing {
 				fail(r, loss)
 				r.Symptoms[0].Checker = metrics.AllOrNothingCheck
 			}

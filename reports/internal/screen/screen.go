@@ -95,7 +95,7 @@ func (p Paragraph) Cut(lines int) Paragraph {
 		return Paragraph{}
 	}
 	if lines < len(p.lines) {
-		p.lines = append(slices.Clip(p.lines[:lines-1]), firstLine(p.lines[lines-1], Width-len(cutMark))+cutMark)
+		p.lines = append(slices.Clip(p.lines[:lines-1]), firstLine(strings.TrimSuffix(p.lines[lines-1], cutMark), Width-len(cutMark))+cutMark)
 	}
 	return p
 }
