@@ -36,7 +36,7 @@ func TestAllFormatsShowOneFailureByItsTitle(t *testing.T) {
 	for i, got := range []string{printResult(t, s, style), verbose.String(), junit.String(), markdown.String()} {
 		hasDetails := i > 0
 		for text, isWanted := range map[string]bool{
-			"A node crashes: ": true, "in 2 of 2 cycles": hasDetails, "consequences: crash": hasDetails, "chaosctl replay 'my bug.yaml'": true,
+			"A node crashes: ": true, "in 2 of 2 cycles": true, "consequences: crash": hasDetails, "chaosctl replay 'my bug.yaml'": true,
 			"replay x": false, "partition: 1 of": false, "the healthy member": false, "\x1b": false,
 		} {
 			if strings.Contains(strings.ReplaceAll(got, "&#39;", "'"), text) != isWanted {

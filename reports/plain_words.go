@@ -28,7 +28,7 @@ func plainGuarantee(name string) string {
 		"failover":                "another node takes over",
 		"rejoins-after-data-loss": "a node returns after losing its disk",
 		"merges-fields":           "updates of different fields merge",
-		"bounded":                 "no memory or files leak",
+		"bounded":                 "memory and files stay bounded",
 		"detects-corruption":      "damaged files are detected",
 		"all_or_nothing":          "no half-done work damages data",
 	}[name], name)

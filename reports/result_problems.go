@@ -88,6 +88,11 @@ func (r result) example(f metrics.Failure, isFirst bool) (all []screen.Paragraph
 	} else {
 		explain = explain.Worth(worthCommand)
 	}
+	if f.Verdict == metrics.Fail && f.Interruption == nil { // a problem at a request shows whenever that is hit
+		cycles, _ := countCycles(r.Summary)
+		count := fmt.Sprintf("seen in %d of %d cycles (cycle %d)", f.Cycles, cycles, f.Cycle)
+		all = append(all, paragraph("  ", count+listOf(", first key ", f.Keys[:min(1, len(f.Keys))])).Worth(worth))
+	}
 	reason, response := cutResponse(f.Reason)
 	if rest, repeatsTitle := strings.CutPrefix(reason, f.Title+": "); repeatsTitle && f.Checker == metrics.AllOrNothingCheck {
 		reason = "in the database: " + rest

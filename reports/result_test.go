@@ -48,6 +48,7 @@ func TestResultHasEachFailureOnceWithItsSimplestSchedule(t *testing.T) {
 		records = append(records, r)
 	}
 	const want = `
+  seen in 3 of 3 cycles (cycle 2)
   gone
   Faults     schedule1
   Explain    chaosctl show x --cycle 2

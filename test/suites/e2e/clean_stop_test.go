@@ -31,7 +31,7 @@ defaults: {nodes: 1, writes: 30, cycles: 1}
 			run("--fault stop --set habit=forgets").wantOutput(t, "PASS", "durable: false has excused lost changes", "after a clean stop")
 			run("--fault kill"+strictly).wantOutput(t, "PASS", "after a crash")
 			run("--fault stop --set habit=forgets"+strictly).wantStatus(t, 1)
-			correct := run("--fault stop" + strictly)
+			correct := run("--fault stop --verbose" + strictly)
 			correct.wantOutput(t, "PASS", "survives-stop 1")
 			if says(correct.stdout, "has excused") {
 				t.Errorf("nothing was lost:\n%s", correct.stdout)

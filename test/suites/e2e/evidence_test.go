@@ -64,7 +64,7 @@ func TestFailFastReportsOnlyTheFailure(t *testing.T) {
 	if records := r.records(t); len(records) != 1 || records[0].Fault != "kill_primary_mid_write" {
 		t.Errorf("got %+v, want only the record of the failed cycle", records)
 	}
-	if strings.Contains(r.stdout.String(), "inconclusive in") {
+	if strings.Contains(r.stdout.String(), "gave no verdict") {
 		t.Errorf("the summary lists inconclusive checks:\n%s", r.stdout.String())
 	}
 }

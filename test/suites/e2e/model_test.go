@@ -69,7 +69,7 @@ func TestPowerCutsWithoutRoot(t *testing.T) {
 			t.Parallel()
 			command := "run --settle-timeout 1s --schedule " + schedule
 			plain := newHabitStore(t, newWorkspaceOnAnyHost(t, currentUser()), "no-sync")
-			plain.runConfined(t, command+" --set twin=careful --id careful").wantOutput(t, "PASS", "synced 1")
+			plain.runConfined(t, command+" --set twin=careful --id careful --verbose").wantOutput(t, "PASS", "synced 1")
 			plain.runConfined(t, command).wantOutput(t, "FAIL", "wal/log: ", "written, never synced")
 			sandbox := newHabitStore(t, newWorkspace(t, ordinaryUser()), "no-sync")
 			sandbox.run(t, ordinaryUser(), strings.Fields(command+" --system store.yaml")...).wantOutput(t, "FAIL", "written, never synced")
@@ -152,7 +152,7 @@ func TestPowerCutAsRootFindsTheBugsOfBothDisks(t *testing.T) {
 			if disks := repeat.CutOn(r.records(t)[0]); !slices.Equal(disks, []string{disk}) {
 				t.Errorf("the power was cut on %q, want the %s", disks, disk)
 			}
-			w.run(t, 0, append(args, "--set", "twin=careful")...).wantOutput(t, "PASS", "synced 1")
+			w.run(t, 0, append(args, "--set", "twin=careful", "--verbose")...).wantOutput(t, "PASS", "synced 1")
 		})
 	}
 }
@@ -184,7 +184,7 @@ func TestMappingOfAReadOnlyDescriptorSyncsNothing(t *testing.T) {
 	t.Parallel()
 	w := newHabitStore(t, newWorkspaceOnAnyHost(t, currentUser()), "read-only-map")
 	const command = "run --settle-timeout 1s --fault power_cut"
-	w.runConfined(t, command+" --set twin=careful").wantOutput(t, "PASS", "synced 1")
+	w.runConfined(t, command+" --set twin=careful --verbose").wantOutput(t, "PASS", "synced 1")
 	w.runConfined(t, command).wantOutput(t, "FAIL", "written, never synced")
 }
 
@@ -192,7 +192,7 @@ func TestIdleRingHidesNoMissingSync(t *testing.T) {
 	t.Parallel()
 	w := newHabitStore(t, newWorkspaceOnAnyHost(t, currentUser()), "idle-ring")
 	const command = "run --settle-timeout 1s --fault power_cut"
-	w.runConfined(t, command+" --set twin=careful --id careful").wantOutput(t, "PASS", "synced 1", "refused io_uring")
+	w.runConfined(t, command+" --set twin=careful --id careful --verbose").wantOutput(t, "PASS", "synced 1", "refused io_uring")
 	w.runConfined(t, command).wantOutput(t, "FAIL", "written, never synced")
 }
 
@@ -210,12 +210,13 @@ func TestDataThatNoCutTakesLeavesSyncedUntested(t *testing.T) {
 			w := newHabitStore(t, newWorkspaceOnAnyHost(t, currentUser()), habit)
 			r := w.runConfined(t, "run --fault power_cut")
 			wantPhrases(t, "the result", r.stdout, reason)
-			if says(r.stdout, "synced 1") {
+			isSynced := func(g metrics.GuaranteeSummary) bool { return g.Guarantee == "synced" && g.Exercised > 0 }
+			if slices.ContainsFunc(r.summary(t).Guarantees, isSynced) {
 				t.Errorf("synced counts as tested:\n%s", r.stdout)
 			}
 			if habit == "outside" {
 				w.runConfined(t, "crash-points --writes 2 --crashes-only").wantOutput(t, "synced is not tested", reason)
-				w.runConfined(t, "run --fault power_cut --set twin=careful --id careful").wantOutput(t, "PASS", "synced 1")
+				w.runConfined(t, "run --fault power_cut --set twin=careful --id careful --verbose").wantOutput(t, "PASS", "synced 1")
 			}
 		})
 	}

@@ -51,7 +51,7 @@ defaults: {nodes: 1, cycles: 1, faults: [none]}
 			w := newWorkspace(t, currentUser())
 			w.putFile(t, "client.py", string(client))
 			w.putFile(t, "queue.yaml", description)
-			r := w.run(t, currentUser(), "run", "--system", "queue.yaml", "--set", "defect="+test.defect, "--seed", "1")
+			r := w.run(t, currentUser(), "run", "--system", "queue.yaml", "--set", "defect="+test.defect, "--seed", "1", "--verbose")
 			if r.wantStatus(t, test.status); !says(r.stdout+r.stderr, test.run) {
 				t.Errorf("run does not say %q:\n%s%s", test.run, r.stdout, r.stderr)
 			}

@@ -118,14 +118,12 @@ func TestOwnService(t *testing.T) {
 	if status := shell.ProcessState.ExitCode(); status != 1 {
 		t.Fatalf("exit status %d, want 1 for the failed campaign:\n%s", status, out)
 	}
-	example := regexp.MustCompile(`--cycle (\d)`).FindSubmatch(out) // the simplest failed cycle, which need not be the first
+	example := regexp.MustCompile(`\(cycle (\d)\)`).FindSubmatch(out) // the simplest failed cycle, which need not be the first
 	if example == nil {
 		t.Fatalf("the output names no cycle:\n%s", out)
 	}
-	folders, _ := filepath.Glob(filepath.Join(w.dir, "runs", "2*"))
-	details := w.run(t, currentUser(), append([]string{"check", "--verbose"}, folders...)...)
-	details.wantOutput(t, "Keys       c"+string(example[1])+"-w")
-	for _, want := range []string{"ok delete", "acknowledged writes are on no node", "chaosctl show"} {
+	firstKey := "first key c" + string(example[1]) + "-w"
+	for _, want := range []string{"ok delete", "acknowledged writes are on no node", firstKey, "chaosctl show"} {
 		if !strings.Contains(string(out), want) {
 			t.Errorf("the output does not contain %q:\n%s", want, out)
 		}
