@@ -66,7 +66,7 @@ func TestMissingFeatureIsRefusedBeforeTheFirstCycle(t *testing.T) {
 
 func TestSearchLeavesOutOnlyWhatNeedsAMissingFeature(t *testing.T) {
 	t.Parallel()
-	w, cmd := withScripts(t, iptablesWithout("statistic"), "run --bin ./missing")
+	w, cmd := withScripts(t, iptablesWithout("statistic"), "run --verbose --bin ./missing")
 	r := w.runCommand(t, cmd)
 	r.wantStatus(t, 4) // the missing program saves the time of the cycles
 	if !says(r.stderr, "packet_loss: this host cannot drop random packets") || strings.Count(r.stderr, "this host cannot") != 1 {

@@ -109,7 +109,7 @@ func (r *reader) follow(t *testing.T, page string) {
 	for _, block := range pattern.FindAllStringSubmatch(string(fileContent(t, "../../../"+page)), -1) {
 		file, text := block[1], block[2]
 		if file != "" {
-			if err := os.WriteFile(filepath.Join(r.current, file), []byte(text), 0o600); err != nil {
+			if err := os.WriteFile(filepath.Join(r.current, file), []byte(text), 0o644); err != nil {
 				t.Fatal(err)
 			}
 			continue

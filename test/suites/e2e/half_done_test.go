@@ -4,11 +4,13 @@ package e2e_test
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"chaosctl/metrics"
+	"chaosctl/runner/repeat"
 	"chaosctl/test/support/gobuild"
 	"chaosctl/test/support/needs"
 )
@@ -39,8 +41,9 @@ func TestHalfDoneOperationFailsUntilItIsFixed(t *testing.T) {
 		t.Errorf("the title is %q, want %q", f.Title, want)
 	}
 	p.wantReplay(1, metrics.SameFailure, f.Reproducer, "--cycles", "1")
-	fixed := p.wantReplay(3, metrics.Unproven, f.Reproducer, "--set", "bugs=none", "--cycles", "1")
-	if fixed.Database.Compared != 1 || len(fixed.Database.Differences) > 0 {
+	fixed := p.ask(0, "replay", filepath.Dir(f.Reproducer), "--system", "shop.yaml", "--set", "bugs=none")
+	hits := repeat.Rate{Failed: 1, Cycles: 1}.Hits()
+	if fixed.Database.Compared != hits || len(fixed.Database.Differences) > 0 {
 		t.Errorf("after the fix, the comparison is %+v", fixed.Database)
 	}
 }
