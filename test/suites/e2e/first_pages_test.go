@@ -14,10 +14,10 @@ import (
 	"chaosctl/test/support/needs"
 )
 
-// TestTutorial follows the tutorial without root: it saves its files, and runs its commands.
+// TestTutorial follows the tutorial without root: it saves its files, and runs its commands. It runs alone, because its search takes
+// all idle processors.
 func TestTutorial(t *testing.T) {
 	needs.Namespaces(t)
-	t.Parallel()
 	r := newReader(t, ordinaryUser())
 	r.copyExample(t, "tutorial", "examples/tutorial")
 	for _, variable := range os.Environ() {
