@@ -248,7 +248,7 @@ func (c *databaseCounter) summarize(s *Summary) {
 	})
 	switch {
 	case s.Verdict != Pass:
-	case unproven >= 0 && !sum.HasRepaired: // a service that repairs its damage is often in the middle of that
+	case unproven >= 0 && !sum.HasRepaired: // a service that repairs damage may have a repair in progress
 		s.Verdict = Inconclusive
 		s.Reasons = append(s.Reasons, fmt.Sprintf("the time ended while the database had damage (%s): raise --for", sum.Unproven[unproven]))
 	case sum.IsGuaranteed && sum.Compared == 0 && shouldHaveCompared:

@@ -50,7 +50,8 @@ func (r result) coverage() []screen.Paragraph {
 	}...)
 }
 
-// describeGuarantees leaves out those about replicas if the data has none. Beside a problem, it calls none checked: that reads as kept.
+// describeGuarantees omits the guarantees about replicas if the service has none. After a failure it omits the checked guarantees too,
+// because a reader would assume that they have held.
 func (r result) describeGuarantees() (checked string, unchecked []string) {
 	var exercised, unexercised, unverified []string
 	for _, g := range r.Guarantees {
@@ -139,7 +140,7 @@ func (r result) describeCycles() string {
 		return "nothing: no cycle has ended"
 	}
 	text := fmt.Sprintf("%d of %d cycles passed%s", passed, cycles, knownRemark(known.Cycles(r.Summary)))
-	if !slices.ContainsFunc(r.Faults, func(f metrics.FaultSummary) bool { return f.Family != history.Drivers }) { // nobody counts their writes
+	if !slices.ContainsFunc(r.Faults, func(f metrics.FaultSummary) bool { return f.Family != history.Drivers }) { // chaosctl does not count the writes of drivers
 		return text
 	}
 	return text + ", " + describeLosses(r.Failures, r.Faults...)

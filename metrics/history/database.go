@@ -20,9 +20,9 @@ type Database struct {
 	LeftOut  []LeftOut `json:"left_out,omitempty"`
 	// Unlearned has the operations that were not acknowledged often enough to learn their changes.
 	Unlearned []string `json:"unlearned,omitempty"`
-	// Unproven has the damage whose time for a repair the end of the search has cut short.
+	// Unproven lists the damage that the service could still have repaired when the search ended.
 	Unproven []Effect `json:"unproven,omitempty"`
-	// HasRepaired is set if some damage has gone during that time.
+	// HasRepaired is set if the service has repaired some damage within the recovery limit.
 	HasRepaired bool `json:"repaired,omitempty"`
 	// Problem says why the database could not be compared.
 	Problem string `json:"problem,omitempty"`

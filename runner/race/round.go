@@ -63,8 +63,8 @@ type Round struct {
 	traces         map[string][][]Request // of the step that comes first, by order
 	latency        time.Duration          // the longest one of a serial step
 	hasSerialError bool
-	hasAskedLoser  bool // whether it is still served after a serial order
-	blocksLoser    bool // it was not
+	hasAskedLoser  bool // the round has tested whether a user whom a serial order refused is served again
+	blocksLoser    bool // that user was not served again
 	races          history.Races
 }
 
