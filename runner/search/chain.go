@@ -190,7 +190,7 @@ func (c *chain) finish(first *target) Cycle {
 func (c *chain) sweepLimit() time.Duration {
 	planned := c.cycle.plannedTime()
 	withOverrun := max(maxOverrun*planned, leastSweepLimit)
-	return max(planned, min(withOverrun, c.remaining/overrunShare))
+	return max(planned, min(withOverrun, c.remaining/verdictShare))
 }
 
 // stallTime outlasts the usual wait for the workers. The limit is at least twice a start, so the rest is about the cost of a new cluster.

@@ -139,7 +139,7 @@ type clusterAge struct {
 // the turn.
 func (g *Generator) nextCycle(earlier []Cycle, remaining time.Duration, age clusterAge) (Cycle, bool) {
 	g.sweep.prioritize(remaining)
-	g.races.prioritize(g.sweep.cycles > 0)
+	g.races.prioritize(remaining, g.sweep.cycles > 0)
 	avoided := g.repeats.drawAvoided(g.random)
 	isSweepWaiting := g.sweep.awaitsCluster()
 	fits := func(t *target) bool {

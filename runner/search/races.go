@@ -78,10 +78,11 @@ func (all *races) spent() time.Duration {
 
 // prioritize runs one chain of races at a time, beside the sweep if another cluster can run. A pair whose first holds have failed or have
 // all missed gets no second round.
-func (all *races) prioritize(hasSweepBegun bool) {
+func (all *races) prioritize(remaining time.Duration, hasSweepBegun bool) {
 	isRunning := slices.ContainsFunc(slices.Concat(all.first, all.whole), func(t *target) bool { return t.pending > 0 && !t.isStalled })
 	hasCycles := all.Cycles == 0 || all.cycles < all.Cycles/(2*raceShare)
-	hasTime := all.spent() < all.For/raceShare
+	mustYield := all.cycles > 0 && all.isVerdictDue(remaining)
+	hasTime := all.spent() < all.For/raceShare && !mustYield
 	for i, t := range all.first {
 		whole := all.whole[i]
 		whole.priority = inDepth

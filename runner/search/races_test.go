@@ -9,6 +9,7 @@ import (
 	"chaosctl/metrics/history"
 	"chaosctl/runner/race"
 	"chaosctl/runner/schedule"
+	"chaosctl/runner/search"
 )
 
 // races runs a search on a shop with two pairs, and returns its rounds with a race.
@@ -67,5 +68,25 @@ func TestProofOfARaceDoesNotDelayTheOtherPairs(t *testing.T) {
 	want := cyclesBeforeSecondPair("")
 	if got := cyclesBeforeSecondPair("race(step=2,holds=first"); got != want || want < 0 {
 		t.Errorf("the second pair has cycle %d after a slow failure, and cycle %d after a quick one", got, want)
+	}
+}
+
+func TestGuaranteeIsTestedBeforeTheTimeEnds(t *testing.T) {
+	c := shop()
+	for step := range 30 {
+		order := history.OperationStep{Operation: "order", Number: step + 1}
+		c.survey.Pairs = append(c.survey.Pairs, history.Pair{First: order, Second: order, IsOtherClient: true})
+	}
+	config := shopConfig(t, 1)
+	config.Kinds = append(config.Kinds, race.Kind())
+	config = withOffers(t, config)
+	g := search.New(config)
+	c.runCycles(t, config, g, g.Next(config.For, 1))
+	for _, want := range []string{"drop_acks", "race(", "power_cut"} { // after a slow survey
+		next := g.Next(config.For/4, 1)
+		if !strings.Contains(next[0].Schedule, want) {
+			t.Fatalf("got %s, want %s", next[0].Schedule, want)
+		}
+		c.runCycles(t, config, g, next)
 	}
 }

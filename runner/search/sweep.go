@@ -19,9 +19,6 @@ const (
 	maxOverrun = 2
 	// leastSweepLimit keeps one slow round from ending a short chain.
 	leastSweepLimit = 20 * time.Second
-	// A chain may overrun only up to the remaining time of the search divided by overrunShare, because the tests of the guarantees may
-	// be waiting behind it.
-	overrunShare = 3
 	// maxSweepRounds bounds a chain of the sweep.
 	maxSweepRounds = 64
 )
@@ -123,6 +120,7 @@ func (w *sweep) list(seen *profile.Profile) (tries []sweepTry) {
 func (w *sweep) prioritize(remaining time.Duration) {
 	headStart := min(w.For/headStartShare, maxHeadStart)
 	hasCycles := w.Cycles == 0 || w.cycles < max(1, w.Cycles/(2*headStartShare))
+	mustYield := w.cycles > 0 && w.isVerdictDue(remaining)
 	isEarly := w.For-remaining < headStart || w.cycles == 0
 	isAbsent := w.absentRequests()
 	w.markFailures()
@@ -137,7 +135,7 @@ func (w *sweep) prioritize(remaining time.Duration) {
 		switch {
 		case isAbsent[t.aim] && t.tries == 0, w.proofs.isProven(t.damage), t.isAtFailure && isWaiting:
 			t.priority = inDepth
-		case (hasTime && hasCycles || t.damage != "") && !t.isAtFailure: // no search should end with damage that it has not judged
+		case (hasTime && hasCycles && !mustYield || t.damage != "") && !t.isAtFailure: // no search should end with damage that it has not judged
 			t.priority = swept
 		default:
 			t.priority = everyday
