@@ -1,7 +1,8 @@
 """Adds the test authority of chaosctl wherever a library loads its own copy of the public authorities.
 
-requests, httpx, botocore and Stripe's SDK ship such a file, and some of them read no variable. Any other file is a choice of the
-application, and stays as it is. Python imports this module at its start, so it imports nothing that takes time.
+requests, httpx, botocore and Stripe's SDK ship such a file, and some of them read no variable. A file that a variable names gains
+the authority too, because the proxy cannot see that the program also loads it by itself. Any other file is a choice of the application,
+and stays as it is. Python imports this module at its start, so it imports nothing that takes time.
 """
 
 # mypy: disable-error-code="no-untyped-def, no-untyped-call, method-assign"
@@ -10,6 +11,20 @@ import sys
 
 AUTHORITY = """@AUTHORITY@"""
 PUBLIC_BUNDLES = ("cacert.pem", "cacerts.txt", "ca-certificates.crt", "ca-bundle.crt")
+VARIABLES = ("SSL_CERT_FILE", "CURL_CA_BUNDLE", "REQUESTS_CA_BUNDLE", "AWS_CA_BUNDLE")
+
+
+def read(path):
+    try:
+        with open(path, "rb") as file:
+            return file.read()
+    except OSError:
+        return b""
+
+
+def is_named_by_variable(path):
+    extended = read(path) + b"\n" + AUTHORITY.encode()
+    return any(read(os.environ.get(name, "")) == extended for name in VARIABLES)
 
 
 def extend(context_type):
@@ -17,7 +32,7 @@ def extend(context_type):
 
     def load_verify_locations(self, cafile=None, capath=None, cadata=None):
         load(self, cafile, capath, cadata)
-        if cafile and os.path.basename(os.fsdecode(cafile)) in PUBLIC_BUNDLES:
+        if cafile and (os.path.basename(os.fsdecode(cafile)) in PUBLIC_BUNDLES or is_named_by_variable(cafile)):
             load(self, cadata=AUTHORITY)
 
     context_type.load_verify_locations = load_verify_locations

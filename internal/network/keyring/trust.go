@@ -4,7 +4,7 @@ import (
 	"archive/zip"
 	"bytes"
 	"crypto/sha256"
-	_ "embed" // for pythonHook
+	_ "embed" // for the hooks
 	"encoding/pem"
 	"errors"
 	"fmt"
@@ -18,6 +18,9 @@ import (
 
 //go:embed sitecustomize.py
 var pythonHook []byte
+
+//go:embed node_hook.cjs
+var nodeHook []byte
 
 // Store makes a file that nodes can read, and returns its path. Files with one name have the same content.
 type Store func(name string, content []byte) (path string, err error)
@@ -78,12 +81,19 @@ func (t Trust) Variables(env userenv.Environment) (added []string, err error) {
 		}
 		set("JAVA_TOOL_OPTIONS", "-Djavax.net.ssl.trustStore=", strings.TrimRight(" "+options, " "), javaKeyStore(bundle))
 	}
+	if env.Get(nodeVariable) != "" {
+		set("NODE_OPTIONS", `--require "`, strings.TrimRight(`" `+env.Get("NODE_OPTIONS"), " "), t.fillIn(nodeHook))
+	}
 	hook, hookErr := t.pythonArchive()
 	set("PYTHONPATH", "", strings.TrimRight(":"+env.Get("PYTHONPATH"), ":"), hook)
 	return added, errors.Join(err, hookErr)
 }
 
 func (t Trust) join(bundle []byte) []byte { return slices.Concat(bundle, []byte("\n"), t.Authority) }
+
+func (t Trust) fillIn(hook []byte) []byte {
+	return bytes.Replace(hook, []byte("@AUTHORITY@"), t.Authority, 1)
+}
 
 func (t Trust) read(path string) ([]byte, error) {
 	path, err := t.Resolve(path)
@@ -147,7 +157,7 @@ func (t Trust) pythonArchive() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	_, err = file.Write(bytes.Replace(pythonHook, []byte("@AUTHORITY@"), t.Authority, 1))
+	_, err = file.Write(t.fillIn(pythonHook))
 	err = errors.Join(err, writer.Close())
 	return archive.Bytes(), err
 }
