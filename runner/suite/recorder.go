@@ -1,11 +1,11 @@
 package suite
 
 import (
+	"slices"
 	"sync"
 	"time"
 
 	"chaosctl/cluster/sqlstate"
-	"chaosctl/faults/proxy"
 	"chaosctl/internal/stdlib/each"
 	"chaosctl/internal/stdlib/wait"
 	"chaosctl/runner/effects"
@@ -15,18 +15,23 @@ import (
 type recorder struct {
 	Recording
 
-	lags  map[string]time.Duration // by route: the longest one so far
-	links map[request]proxy.Link
+	lags    map[string]time.Duration // by route: the longest one so far
+	traffic []traffic                // by call
 
 	mu     sync.Mutex // guards shared, which calls without a turn extend
 	shared []recordedCall
+}
+
+// traffic has the requests between roles during a call and its work. Some may later turn out to belong to the background.
+type traffic struct {
+	requests  []sent
+	responded time.Time
 }
 
 // watchIdle finds out what the service does without calls. Most commands need that time to start.
 func (r *Run) watchIdle() {
 	rec := &r.recorder
 	rec.lags = map[string]time.Duration{}
-	rec.links = map[request]proxy.Link{}
 	var before *sqlstate.Sample
 	var began time.Time
 	for range 2 { // the first period may have the end of a start
@@ -64,21 +69,33 @@ func (r *Run) record(c *call, release func()) response {
 		return got
 	}
 	if !c.isRead {
-		seen.Lag = r.settle(began, r.quietFor(c.route, got))
+		r.awaitWork(c.route, got, began, responded)
 	}
-	if !got.isError() { // a refusal does not show the work of a route
-		rec.lags[c.route] = max(rec.lags[c.route], seen.Lag)
-	}
-	for _, s := range r.requestsSince(began) {
-		seen.Requests = append(seen.Requests, s.request)
-		rec.links[s.request] = s.Link
-		if s.Sent.Before(responded) {
-			seen.Prompt = len(seen.Requests)
-		}
-	}
+	rec.traffic = append(rec.traffic, traffic{r.requestsSince(began), responded})
 	seen.Changes = effects.ChangesBetween(before, r.Read(r.ctx))
 	rec.Calls = append(rec.Calls, seen)
 	return got
+}
+
+// awaitWork waits for the requests that follow the response of a call. Each wait that they outlast makes the next one longer, up to
+// longestWork. Requests that still repeat then are polls which the idle service did not send, as those of a worker that starts slowly.
+func (r *Run) awaitWork(route string, got response, began, responded time.Time) {
+	const longestWork = maxQuietPeriods * timerTime
+	rec := &r.recorder
+	lag := r.settle(began, r.quietFor(route, got))
+	late := each.Map(r.requestsSince(responded), func(s sent) request { return s.request })
+	last := r.requestsSince(time.Now().Add(-timerTime))
+	polls := each.Filter(last, func(s sent) bool { return countOf(s.request, late) > 1 })
+	switch {
+	case time.Since(responded) >= longestWork && len(polls) > 0:
+		for _, s := range polls {
+			rec.Background = each.AppendNew(rec.Background, s.request)
+		}
+		rec.HasPolls = true
+		clear(rec.lags)
+	case !got.isError(): // a refusal does not show the work of a route
+		rec.lags[route] = max(rec.lags[route], lag)
+	}
 }
 
 func (r *Run) quietFor(route string, got response) time.Duration {
@@ -92,12 +109,22 @@ func (r *Run) quietFor(route string, got response) time.Duration {
 	return firstQuiet
 }
 
-// finishRecording gives the requests their final names, which get more general with each one.
+// finishRecording gives the calls their requests, without those of the background. Their names have got more general with each one.
 func (r *Run) finishRecording(tests Tests) Recording {
 	rec := &r.recorder
-	for _, c := range rec.Calls {
-		for i, q := range c.Requests {
-			c.Requests[i].Name = r.Proxy.NameOf(rec.links[q], q.Name)
+	for i, t := range rec.traffic {
+		c := &rec.Calls[i]
+		for _, s := range t.requests {
+			if slices.Contains(rec.Background, s.request) {
+				continue
+			}
+			s.request.Name = r.Proxy.NameOf(s.Link, s.request.Name)
+			c.Requests = append(c.Requests, s.request)
+			if s.Sent.Before(t.responded) {
+				c.Prompt = len(c.Requests)
+			} else if !c.IsRead {
+				c.Lag = s.Sent.Sub(t.responded)
+			}
 		}
 	}
 	if r.Proxy != nil {

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"chaosctl/test/support/needs"
 )
 
 // suiteWorkspace returns a function that runs chaosctl beside an application with its own tests, and checks the exit status and some texts.
@@ -43,6 +45,13 @@ func TestCorrectApplicationPassesItsSuite(t *testing.T) {
 	_, run := suiteWorkspace(t)
 	run(0, strings.Fields("run --system app.yaml --parallel 1 -- /usr/bin/python3 -m unittest api.SignUp"), "fault=race")
 	run(3, strings.Fields("run --system app.yaml --parallel 1 -- true"), "has made no call")
+}
+
+func TestPollsThatBeginLateDoNotHoldUpASuite(t *testing.T) {
+	needs.Long(t)
+	t.Parallel()
+	_, run := suiteWorkspace(t)
+	run(0, strings.Fields("run --system app.yaml --parallel 1 --for 2m --cycles 3 --set bug=late_polls -- /usr/bin/python3 -m unittest crowd"), "cycle=3")
 }
 
 func TestSuiteShowsWhatNoRowShows(t *testing.T) {

@@ -1,11 +1,14 @@
 """A sign-up stores a user and a profile. The argument chooses a bug."""
 
 import sys
+import threading
+import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import psycopg
 
 BUG = sys.argv[1]
+CALLED = threading.Event()
 
 
 def sign_up(db, name):
@@ -29,8 +32,18 @@ def count(db, name):
         raise
 
 
+def poll():
+    """Is no bug: a worker that has not begun while the service was idle."""
+    CALLED.wait()
+    with psycopg.connect(host="localhost", user="postgres", sslmode="disable", autocommit=True) as db:
+        while True:
+            db.execute("SELECT FROM pg_locks")
+            time.sleep(0.05)
+
+
 class Handler(BaseHTTPRequestHandler):
     def do_GET(self):
+        CALLED.set()
         handle = sign_up if self.command == "PUT" else count
         try:
             with psycopg.connect(host="localhost", user="postgres", sslmode="disable") as db:
@@ -45,4 +58,6 @@ class Handler(BaseHTTPRequestHandler):
     do_PUT = do_GET
 
 
+if BUG == "late_polls":
+    threading.Thread(target=poll, daemon=True).start()
 ThreadingHTTPServer(("", 8080), Handler).serve_forever()
