@@ -15,9 +15,11 @@ import (
 const AllOrNothingCheck = "all_or_nothing"
 
 // SignatureOfEffect returns the signature with which an effect fails its cycle, such as "half done: signup".
-func SignatureOfEffect(e history.Effect) Signature {
+func SignatureOfEffect(e history.Effect) Signature { return signatureOfDamage(e.Kind(), e.Operation) }
+
+func signatureOfDamage(kind history.EffectKind, operation string) Signature {
 	const maxOperation = 64
-	return Signature(string(e.Kind()) + ": " + clip.Line(e.Operation, maxOperation))
+	return Signature(string(kind) + ": " + clip.Line(operation, maxOperation))
 }
 
 // DatabaseComparison says how the changes of operations under faults have differed from their undisturbed ones.
@@ -32,8 +34,8 @@ type DatabaseComparison struct {
 	// Uncompared has the tables that could not be compared, although a fault has hit a write to them.
 	Uncompared []string `json:"uncompared,omitempty"`
 
-	Unproven    []Signature `json:"unproven,omitempty"` // as in history.Database
-	HasRepaired bool        `json:"repaired,omitempty"` // likewise
+	Unproven    []DatabaseDifference `json:"unproven,omitempty"` // as in history.Database
+	HasRepaired bool                 `json:"repaired,omitempty"` // likewise
 }
 
 // DatabaseDifference is one way in which an operation has left other changes than an undisturbed one.
@@ -128,6 +130,17 @@ func (d DatabaseDifference) String() string {
 	return text + "; a retry fails"
 }
 
+// symptom returns the one with which the difference would fail its cycle, as far as known entries name it.
+func (d DatabaseDifference) symptom() (s Symptom) {
+	s.Checker = AllOrNothingCheck
+	s.Signature = signatureOfDamage(d.Kind, d.Operation)
+	for _, hit := range d.Hits {
+		hit.Operation = cmp.Or(hit.Operation, d.Operation)
+		s = s.interruptedBy(hit)
+	}
+	return s
+}
+
 func (d DatabaseDifference) isOfRace() bool { return len(d.Hits) > 0 && d.Hits[0].Race != nil }
 
 func listPlaces(places []history.Place) string {
@@ -175,7 +188,12 @@ func databaseComparisonOf(h *history.History, cycle int) *DatabaseComparison {
 	}
 	c := &DatabaseComparison{
 		IsGuaranteed: d.IsGuaranteed, Compared: d.Compared, Differences: []DatabaseDifference{}, LeftOut: d.LeftOut, Unlearned: d.Unlearned, Problem: d.Problem,
-		Except: d.Except, Uncompared: uncomparedWrites(h), Unproven: each.Map(d.Unproven, SignatureOfEffect), HasRepaired: d.HasRepaired,
+		Except: d.Except, Uncompared: uncomparedWrites(h), HasRepaired: d.HasRepaired,
+	}
+	for _, e := range d.Unproven {
+		difference := NewDatabaseDifference(h, e)
+		difference.Cycle = cycle
+		c.Unproven = append(c.Unproven, difference)
 	}
 	for _, stored := range d.Effects {
 		if e := stored.Without(d.LeftOut); e.Kind() != "" {
@@ -202,7 +220,7 @@ func (c *databaseCounter) add(r Record) {
 	c.sum.Unlearned = withNew(c.sum.Unlearned, d.Unlearned...)
 	c.sum.Except = withNew(c.sum.Except, d.Except...)
 	c.sum.Uncompared = withNew(c.sum.Uncompared, d.Uncompared...)
-	c.sum.Unproven = each.AppendNew(c.sum.Unproven, d.Unproven...)
+	c.sum.Unproven = append(c.sum.Unproven, d.Unproven...)
 	c.sum.HasRepaired = c.sum.HasRepaired || d.HasRepaired
 	c.sum.LeftOut = each.AppendNew(c.sum.LeftOut, d.LeftOut...)
 	for _, difference := range d.Differences {
@@ -218,7 +236,7 @@ func (c *databaseCounter) summarize(s *Summary) {
 	sum := *c.sum
 	sum.Differences = []DatabaseDifference{}
 	sum.Uncompared = slices.Sorted(slices.Values(sum.Uncompared))
-	sum.Unproven = slices.Sorted(slices.Values(sum.Unproven))
+	sum.Unproven = slices.SortedFunc(slices.Values(sum.Unproven), func(a, b DatabaseDifference) int { return a.Cycle - b.Cycle })
 	sum.Unlearned = slices.Sorted(slices.Values(sum.Unlearned))
 	sum.LeftOut = slices.SortedFunc(slices.Values(sum.LeftOut), func(a, b history.LeftOut) int {
 		return cmp.Or(cmp.Compare(a.String(), b.String()), cmp.Compare(a.Operation, b.Operation))
@@ -243,14 +261,14 @@ func (c *databaseCounter) summarize(s *Summary) {
 		s.Notes = append(s.Notes, "the database was not compared: "+sum.Problem)
 	}
 	shouldHaveCompared := s.Search != nil || sum.Problem != ""
-	unproven := slices.IndexFunc(sum.Unproven, func(damage Signature) bool {
-		return !slices.ContainsFunc(s.Known, func(k KnownSummary) bool { return k.Signature.Matches(damage) })
+	unproven := slices.IndexFunc(sum.Unproven, func(d DatabaseDifference) bool {
+		return !slices.ContainsFunc(s.Known, func(k KnownSummary) bool { return k.Names(d.symptom()) })
 	})
 	switch {
 	case s.Verdict != Pass:
 	case unproven >= 0 && !sum.HasRepaired: // a service that repairs damage may have a repair in progress
 		s.Verdict = Inconclusive
-		s.Reasons = append(s.Reasons, fmt.Sprintf("the time ended while the database had damage (%s): raise --for", sum.Unproven[unproven]))
+		s.Reasons = append(s.Reasons, fmt.Sprintf("the time ended while the database had damage (%s): raise --for", sum.Unproven[unproven].symptom().Signature))
 	case sum.IsGuaranteed && sum.Compared == 0 && shouldHaveCompared:
 		s.Verdict = Inconclusive
 		s.Reasons = append(s.Reasons, "all_or_nothing was not tested: "+cmp.Or(sum.Problem, "no fault at a request was compared; give the search more time with --for"))

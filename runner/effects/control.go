@@ -28,7 +28,7 @@ func (r *Round) confirm(ctx context.Context, attempts []attempt, e history.Effec
 	var repeated attempt
 	same, err := r.control(ctx, func() (all []attempt) {
 		for _, a := range attempts {
-			again := newAttempt(r.Repeat(ctx, a.Operation))
+			again := r.repeat(ctx, a)
 			isDeclinedAgain := a.isDeclined() && again.Code == a.Code && again.Outcome == a.Outcome
 			isDeclined = isDeclined || isDeclinedAgain
 			if a.Index == e.Index {
@@ -63,6 +63,24 @@ func (r *Round) confirm(ctx context.Context, attempts []attempt, e history.Effec
 	}
 	r.applyControls(controls)
 	return e.Without(r.LeftOut), nil
+}
+
+// repeat runs an attempt again without a fault. It leaves out the places that then differ from the baseline after the step at which the
+// attempt has failed, because the later steps may hide that.
+//
+// Suppose that an operation adds a row with the first free position, and then deletes it. Its baseline has the position "a0". Once a
+// fault has left a row behind, each new one gets "a1", and seems to lack a change.
+func (r *Round) repeat(ctx context.Context, a attempt) attempt {
+	if a.isAcknowledged() || a.steps >= r.Baselines[a.ID].Steps {
+		return newAttempt(r.Repeat(ctx, a.Operation))
+	}
+	again, steps, err := r.observeSteps(ctx, r.settled, func(ctx context.Context) history.Operation { return r.Repeat(ctx, a.Operation) })
+	if err == nil && again.isAcknowledged() && len(steps) >= a.steps {
+		for _, l := range controlOf([]comparison{{Knowledge: r.Knowledge, subject: a}}, steps[a.steps-1]).differing {
+			r.leaveOut(l)
+		}
+	}
+	return again
 }
 
 // leavesSame reports whether an undisturbed attempt that was declined has written all that a failed one has written. Suppose that a

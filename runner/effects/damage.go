@@ -14,7 +14,7 @@ import (
 var (
 	bookkeepingTable  = anyWord(`session|token|cache|stat|statistic|metric|analytic|seq|sequence|rate_?limit|throttle`)
 	bookkeepingColumn = regexp.MustCompile(`^(last_?(login|seen|used|access|activ)|(date_)?(updated|modified)|(next|last|max)_?(val|id|index|number))`)
-	versionColumn     = regexp.MustCompile(`^((lock|row)_?)?version$`)
+	versionColumn     = regexp.MustCompile(`^((lock|row|object|resource)_?)?(version|generation|revision)$`)
 	logTable          = anyWord(`log|audit\w*|activity|activities|action|history|histories|event|visit|attempt|revision|trail`)
 	statusColumn      = anyWord(`status|state|stage|phase`)
 )

@@ -77,6 +77,21 @@ func checkOut(s *shop, r request) int {
 	return 200
 }
 
+// draft adds a row and removes it in a second step. From the fault on, each new row gets another position.
+func draft(s *shop, r request) int {
+	if r.isHit {
+		s.taken = 1
+	}
+	key := fmt.Sprint(r.key, r.isHit)
+	s.put("orders", key, 1-s.taken)
+	if r.isHit {
+		return 503
+	}
+	s.beginStep()
+	delete(s.tables["orders"], key)
+	return 200
+}
+
 // loggedSignUp loses its log under the fault. It logs for the operations that the function selects.
 func loggedSignUp(isLogged func(number int) bool) script {
 	return func(s *shop, r request) int {
@@ -140,6 +155,7 @@ func TestEffectOfAFault(t *testing.T) {
 		"a first run does more":  {script: openAccount},
 		"a job is lost":          {script: order(time.Hour), want: "acknowledged, but incomplete: payments"},
 		"a second step fails":    {script: checkOut},
+		"a step varies later":    {script: draft, varies: "orders"},
 		"a job is late":          {script: order(8 * time.Second)},
 		"a log is missing":       {script: loggedSignUp(always), want: "acknowledged, but incomplete: log"},
 		"a log varies":           {script: loggedSignUp(func(n int) bool { return n%2 == 0 }), varies: "log"},

@@ -235,25 +235,31 @@ func (l *learner) run(ctx context.Context) (run, error) {
 	if err != nil {
 		return run{}, err
 	}
-	var all []changes
-	var stepErr error
-	observed := application.WithStepObserver(ctx, func() {
-		w, err := l.watch(ctx, quietFor(min(l.Quiet, minQuiet)), nil)
-		if err != nil {
-			stepErr = err
-			return
-		}
-		all = append(all, changesBetween(before, w.last))
-	})
-	r := run{attempt: newAttempt(l.Send(observed, l.name))}
-	if stepErr != nil || !r.isAcknowledged() {
-		return r, stepErr
+	a, all, err := l.observeSteps(ctx, before, func(ctx context.Context) history.Operation { return l.Send(ctx, l.name) })
+	r := run{attempt: a}
+	if err != nil || !r.isAcknowledged() {
+		return r, err
 	}
 	whole, err := l.awaitWork(ctx, before)
 	if err == nil {
 		r.changes = append(all, whole)
 	}
 	return r, err
+}
+
+// observeSteps runs an attempt, and returns its changes from a sample until the end of each step but the last.
+func (o *Observer) observeSteps(ctx context.Context, before *sqlstate.Sample, send func(context.Context) history.Operation) (attempt, []changes, error) {
+	var all []changes
+	var stepErr error
+	op := send(application.WithStepObserver(ctx, func() {
+		w, err := o.watch(ctx, quietFor(min(o.Quiet, minQuiet)), nil)
+		if err != nil {
+			stepErr = err
+			return
+		}
+		all = append(all, changesBetween(before, w.last))
+	}))
+	return newAttempt(op), all, stepErr
 }
 
 func (l *learner) awaitWork(ctx context.Context, before *sqlstate.Sample) (changes, error) {

@@ -65,6 +65,7 @@ func (r *Round) End(ctx context.Context, window string) (isLeftOpen bool) {
 		// Work in the background often looks like damage at first.
 		mayBeLate := r.HasWorkers || r.mayWorkLater(attempt{Operation: history.Operation{ID: r.suspect.Operation}})
 		if err != nil && r.IsOver() && !mayBeLate {
+			r.suspect.Window = window
 			r.result.Unproven = append(r.result.Unproven, r.suspect)
 		}
 	}

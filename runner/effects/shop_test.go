@@ -122,7 +122,9 @@ func (s *shop) Send(ctx context.Context, name string) history.Operation {
 	return s.perform(s.newRequest())
 }
 
-func (s *shop) Repeat(_ context.Context, like history.Operation) history.Operation {
+func (s *shop) Repeat(ctx context.Context, like history.Operation) history.Operation {
+	s.between = application.StepObserver(ctx)
+	defer func() { s.between = nil }()
 	r := s.newRequest()
 	r.amount = s.requests[like.Index].amount
 	return s.perform(r)
