@@ -10,13 +10,13 @@ import (
 	"syscall"
 
 	"chaosctl/describe/internal/expand"
-	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/linux/hostcmd"
 	"chaosctl/internal/linux/runas"
 )
 
 // findUser looks up a name or a number. A number needs no account.
 func findUser(name string) (account string, ids *syscall.Credential, err error) {
-	found, ids, err := procs.FindUser(name)
+	found, ids, err := hostcmd.FindUser(name)
 	if err != nil {
 		return "", nil, fmt.Errorf("this host has no user %q: install the package of the service, or use nobody", name)
 	}

@@ -17,6 +17,7 @@ import (
 	"chaosctl/cluster/hosts/agent/wire"
 	"chaosctl/cluster/hosts/ssh"
 	"chaosctl/internal/input/secret"
+	"chaosctl/internal/linux/hostcmd"
 	"chaosctl/internal/linux/procs"
 	"chaosctl/internal/stdlib/joined"
 	"chaosctl/internal/stdlib/wait"
@@ -54,7 +55,7 @@ func (o Options) Patience() time.Duration { return callerPatience(o.settings().L
 //
 //nolint:revive // the types that they stand for have the comments
 type (
-	Command   = procs.Command
+	Command   = hostcmd.Command
 	ProcessID = procs.ID
 	Process   = procs.Process
 	Listener  = procs.Listener

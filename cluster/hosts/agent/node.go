@@ -9,22 +9,22 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/hosts/agent/wire"
-	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/linux/hostcmd"
 )
 
 const (
-	opReserve     wire.Op[wire.None, wire.None]   = "reserve"
-	opSource      wire.Op[netip.Addr, netip.Addr] = "source"
-	opNewNode     wire.Op[NodeSpec, int]          = "new node"
-	opRunNode     wire.Op[nodeCall, cluster.Exit] = "run node"
-	opRunBeside   wire.Op[nodeCall, procs.Status] = "run beside node"
-	opReady       wire.Op[nodeCall, wire.None]    = "node is ready"
-	opSignalNode  wire.Op[nodeCall, wire.None]    = "signal node"
-	opNodeThreads wire.Op[nodeCall, []byte]       = "threads of node"
-	opNodePIDs    wire.Op[nodeCall, []int]        = "pids of node"
-	opNodePorts   wire.Op[nodeCall, []Listener]   = "listeners of node"
-	opNodeUsage   wire.Op[nodeCall, NodeUsage]    = "usage of node"
-	opRemoveNode  wire.Op[nodeCall, wire.None]    = "remove node"
+	opReserve     wire.Op[wire.None, wire.None]     = "reserve"
+	opSource      wire.Op[netip.Addr, netip.Addr]   = "source"
+	opNewNode     wire.Op[NodeSpec, int]            = "new node"
+	opRunNode     wire.Op[nodeCall, cluster.Exit]   = "run node"
+	opRunBeside   wire.Op[nodeCall, hostcmd.Status] = "run beside node"
+	opReady       wire.Op[nodeCall, wire.None]      = "node is ready"
+	opSignalNode  wire.Op[nodeCall, wire.None]      = "signal node"
+	opNodeThreads wire.Op[nodeCall, []byte]         = "threads of node"
+	opNodePIDs    wire.Op[nodeCall, []int]          = "pids of node"
+	opNodePorts   wire.Op[nodeCall, []Listener]     = "listeners of node"
+	opNodeUsage   wire.Op[nodeCall, NodeUsage]      = "usage of node"
+	opRemoveNode  wire.Op[nodeCall, wire.None]      = "remove node"
 )
 
 // Reserve returns an error if another session has reserved the host. Two clusters there would answer each other's clients.

@@ -17,7 +17,7 @@ import (
 	"chaosctl/cluster/hosts/agent/supervisor"
 	"chaosctl/cluster/hosts/agent/wire"
 	"chaosctl/internal/files/filetree"
-	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/linux/hostcmd"
 )
 
 // onNode returns a handler for the node that an argument names.
@@ -52,7 +52,7 @@ func (s *server) handleNodes(h wire.Handlers) {
 	opRunNode.Handle(h, onNode(s, func(ctx context.Context, n *supervisor.Node, c nodeCall) (cluster.Exit, error) {
 		return n.Run(ctx, c.Command, func(pid int) { fmt.Fprint(wire.Output(ctx, 1), pid) }, wire.Output(ctx, 0))
 	}))
-	opRunBeside.Handle(h, onNode(s, func(ctx context.Context, n *supervisor.Node, c nodeCall) (procs.Status, error) {
+	opRunBeside.Handle(h, onNode(s, func(ctx context.Context, n *supervisor.Node, c nodeCall) (hostcmd.Status, error) {
 		return n.RunBeside(ctx, c.Command, wire.Output(ctx, 0), wire.Output(ctx, 1))
 	}))
 	opReady.Handle(h, onNode(s, func(_ context.Context, n *supervisor.Node, _ nodeCall) (wire.None, error) {

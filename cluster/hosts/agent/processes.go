@@ -11,20 +11,21 @@ import (
 
 	"chaosctl/cluster/hosts/agent/wire"
 	"chaosctl/cluster/process/usage"
+	"chaosctl/internal/linux/hostcmd"
 	"chaosctl/internal/linux/procs"
 )
 
 const (
-	opMemory    wire.Op[[]int, uint64]          = "memory"
-	opRun       wire.Op[Command, procs.Status]  = "run"
-	opTrees     wire.Op[[]int, []ProcessID]     = "trees"
-	opInspect   wire.Op[[]ProcessID, []Process] = "inspect"
-	opListeners wire.Op[[]int, []Listener]      = "listeners"
-	opSignal    wire.Op[signalling, wire.None]  = "signal"
+	opMemory    wire.Op[[]int, uint64]           = "memory"
+	opRun       wire.Op[Command, hostcmd.Status] = "run"
+	opTrees     wire.Op[[]int, []ProcessID]      = "trees"
+	opInspect   wire.Op[[]ProcessID, []Process]  = "inspect"
+	opListeners wire.Op[[]int, []Listener]       = "listeners"
+	opSignal    wire.Op[signalling, wire.None]   = "signal"
 )
 
 // ExitError reports that a command has failed.
-type ExitError struct{ status procs.Status }
+type ExitError struct{ status hostcmd.Status }
 
 func (e *ExitError) Error() string { return e.status.Text }
 
@@ -41,7 +42,7 @@ func (a *Agent) Run(ctx context.Context, c Command, stdout, stderr io.Writer) er
 	return commandError(ctx, status, err)
 }
 
-func commandError(ctx context.Context, status procs.Status, err error) error {
+func commandError(ctx context.Context, status hostcmd.Status, err error) error {
 	switch {
 	case err != nil || status.Code == 0:
 		return err
@@ -83,7 +84,7 @@ func (a *Agent) Signal(ctx context.Context, sig syscall.Signal, ids ...ProcessID
 }
 
 func (s *server) handleProcesses(h wire.Handlers) {
-	opRun.Handle(h, func(ctx context.Context, c Command) (procs.Status, error) {
+	opRun.Handle(h, func(ctx context.Context, c Command) (hostcmd.Status, error) {
 		start := s.start
 		if c.Detach {
 			start = s.startDetached

@@ -12,7 +12,7 @@ import (
 
 	"chaosctl/cluster/hosts/agent/wire"
 	"chaosctl/internal/files/filetree"
-	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/linux/hostcmd"
 )
 
 const (
@@ -63,7 +63,7 @@ func programPath(dir, hash, name string) string {
 
 func (s *server) handlePrograms(h wire.Handlers) {
 	opLocate.Handle(h, func(_ context.Context, name string) (string, error) {
-		path, _ := procs.LookPath(name, os.Getenv("PATH"))
+		path, _ := hostcmd.LookPath(name, os.Getenv("PATH"))
 		if info, err := os.Stat(path); err != nil || info.IsDir() {
 			path = ""
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/internal/linux/hostcmd"
 	"chaosctl/internal/linux/procs"
 	"chaosctl/internal/stdlib/each"
 	"chaosctl/internal/stdlib/wait"
@@ -50,7 +51,7 @@ func (s Service) HasOwnNetwork() bool { return s.Container != "" && s.Record.Lis
 func (r *Record) Age() time.Duration { return r.Seen - r.Main.SinceBoot() }
 
 // startContainer repeats the command, because an engine ignores it until it has noticed the end of the container.
-func (s Service) startContainer(ctx context.Context, c procs.Command, start Starter) (hasStarted bool, failure error) {
+func (s Service) startContainer(ctx context.Context, c hostcmd.Command, start Starter) (hasStarted bool, failure error) {
 	var asked time.Time
 	for began := time.Now(); ; {
 		_, missing := s.lookInContainer()

@@ -18,6 +18,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/hosts/daemon"
+	"chaosctl/internal/linux/hostcmd"
 	"chaosctl/internal/linux/procs"
 	"chaosctl/test/support/needs"
 	"chaosctl/test/support/sshhosts"
@@ -47,8 +48,8 @@ func writeFile(t *testing.T, name, text string, age time.Duration) string {
 	return path
 }
 
-func shell(script string, args ...any) *procs.Command {
-	return &procs.Command{Args: []string{"sh", "-c", fmt.Sprintf(script, args...)}}
+func shell(script string, args ...any) *hostcmd.Command {
+	return &hostcmd.Command{Args: []string{"sh", "-c", fmt.Sprintf(script, args...)}}
 }
 
 func TestFind(t *testing.T) {
@@ -61,7 +62,7 @@ func TestFind(t *testing.T) {
 	}{
 		"pid file":         {daemon.Service{PIDFile: writeFile(t, "pid", fmt.Sprintf("%d\n/data\n5432\n", pid), 0)}, ""},
 		"BOM and CRLF":     {daemon.Service{PIDFile: writeFile(t, "pid", fmt.Sprintf("\ufeff%d\r\n", pid), 0)}, ""},
-		"script with CRLF": {daemon.Service{PIDs: &procs.Command{Args: []string{writeFile(t, "pids", "#!/bin/sh\r\n", 0)}}}, "has CRLF line ends"},
+		"script with CRLF": {daemon.Service{PIDs: &hostcmd.Command{Args: []string{writeFile(t, "pids", "#!/bin/sh\r\n", 0)}}}, "has CRLF line ends"},
 		"stale pid file":   {daemon.Service{PIDFile: writeFile(t, "pid", fmt.Sprint(pid), time.Hour)}, "it is stale"},
 		"missing file":     {daemon.Service{PIDFile: "/no/such.pid"}, "no such file"},
 		"process group":    {daemon.Service{PIDFile: writeFile(t, "pid", "-1", 0)}, "is no process id"},

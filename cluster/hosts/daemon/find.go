@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"chaosctl/internal/linux/hostcmd"
 	"chaosctl/internal/linux/procs"
 	"chaosctl/internal/stdlib/each"
 )
@@ -22,11 +23,11 @@ type Starter = func(*exec.Cmd) error
 
 // Service describes one node on this host. It has one of PIDFile, Unit, PIDs and Container, its source. Journals store it.
 type Service struct {
-	PIDFile   string         `json:"pid_file,omitempty"`
-	Unit      string         `json:"unit,omitempty"`      // of systemd
-	PIDs      *procs.Command `json:"pids,omitempty"`      // it prints them
-	Container string         `json:"container,omitempty"` // its full id
-	Ports     []int          `json:"ports,omitempty"`
+	PIDFile   string           `json:"pid_file,omitempty"`
+	Unit      string           `json:"unit,omitempty"`      // of systemd
+	PIDs      *hostcmd.Command `json:"pids,omitempty"`      // it prints them
+	Container string           `json:"container,omitempty"` // its full id
+	Ports     []int            `json:"ports,omitempty"`
 
 	Address  string        `json:"address,omitempty"`  // host and port, for clients
 	Probe    string        `json:"probe,omitempty"`    // a URL that responds with success once the node is ready

@@ -17,7 +17,7 @@ import (
 	"syscall"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/linux/hostcmd"
 	"chaosctl/internal/stdlib/each"
 )
 
@@ -101,25 +101,25 @@ func (s Service) launching(start Starter) Starter {
 }
 
 // choosesUser reports whether it is up to chaosctl that a command starts the node as its recorded user.
-func (s Service) choosesUser(c procs.Command) bool {
+func (s Service) choosesUser(c hostcmd.Command) bool {
 	return s.Record != nil && !s.Record.IsManaged && s.Record.UID != 0 && c.User == "" && os.Geteuid() == 0
 }
 
 // variants returns a start command for each user that may suit it, the likelier first. Root is right only if the command drops its rights.
-func (s Service) variants(c procs.Command) []procs.Command {
+func (s Service) variants(c hostcmd.Command) []hostcmd.Command {
 	if !s.choosesUser(c) {
-		return []procs.Command{c}
+		return []hostcmd.Command{c}
 	}
 	const firstUnprivilegedPort, scriptDepth = 1024, 3
 	asUser := c
 	asUser.User = strconv.Itoa(s.Record.UID)
 	switch {
 	case needsRoot(strings.Join(c.Args, " "), c.Dir, scriptDepth):
-		return []procs.Command{c, asUser}
+		return []hostcmd.Command{c, asUser}
 	case s.Record.OwnsFile && !slices.ContainsFunc(s.Ports, func(port int) bool { return port < firstUnprivilegedPort }):
-		return []procs.Command{asUser}
+		return []hostcmd.Command{asUser}
 	}
-	return []procs.Command{asUser, c}
+	return []hostcmd.Command{asUser, c}
 }
 
 var (
@@ -147,7 +147,7 @@ func needsRoot(text, dir string, depth int) bool {
 }
 
 // Rehearse returns an error if a command could not start the node as it runs now. It runs a harmless one in the same way.
-func (s Service) Rehearse(ctx context.Context, c procs.Command, start Starter) (err error) {
+func (s Service) Rehearse(ctx context.Context, c hostcmd.Command, start Starter) (err error) {
 	for _, variant := range s.variants(c) {
 		var groups string
 		variant.Args = []string{"sh", "-c", `case $1 in */*) test -x "$1" || { echo "user $(id -u) may not run $1" >&2; exit 1; }; esac; cat /proc/self/cgroup`, "sh", c.Args[0]}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"chaosctl/internal/input/clip"
+	"chaosctl/internal/linux/hostcmd"
 	"chaosctl/internal/linux/procs"
 	"chaosctl/internal/stdlib/wait"
 )
@@ -32,7 +33,7 @@ const (
 var ErrNotReady = errors.New("it runs, but is not ready")
 
 // Restore compares the node with its record, repairs the difference, and waits until it is ready. It reports whether there was one.
-func (s Service) Restore(ctx context.Context, ending []procs.ID, c procs.Command, start Starter) (differed bool, err error) {
+func (s Service) Restore(ctx context.Context, ending []procs.ID, c hostcmd.Command, start Starter) (differed bool, err error) {
 	for {
 		if differed, err = s.revive(ctx, ending, c, start); err != nil {
 			return true, err
@@ -56,7 +57,7 @@ func (s Service) Restore(ctx context.Context, ending []procs.ID, c procs.Command
 }
 
 // Revive is Restore, but it returns once the node has a process.
-func (s Service) Revive(ctx context.Context, ending []procs.ID, c procs.Command, start Starter) error {
+func (s Service) Revive(ctx context.Context, ending []procs.ID, c hostcmd.Command, start Starter) error {
 	_, err := s.revive(ctx, ending, c, start)
 	if err == nil {
 		_, _ = s.Record.startDependents(ctx, start, "--no-block") // Restore checks them
@@ -65,7 +66,7 @@ func (s Service) Revive(ctx context.Context, ending []procs.ID, c procs.Command,
 }
 
 // revive waits for the end of processes that were told to end, and starts the node unless something else has done so.
-func (s Service) revive(ctx context.Context, ending []procs.ID, c procs.Command, start Starter) (hasStarted bool, err error) {
+func (s Service) revive(ctx context.Context, ending []procs.ID, c hostcmd.Command, start Starter) (hasStarted bool, err error) {
 	if awaitEnd(ending); s.Container != "" {
 		return s.startContainer(ctx, c, start)
 	}
@@ -96,7 +97,7 @@ func (s Service) revive(ctx context.Context, ending []procs.ID, c procs.Command,
 }
 
 // hasOtherUser reports whether the node serves, but not as its recorded user.
-func (s Service) hasOtherUser(seen sighting, c procs.Command) bool {
+func (s Service) hasOtherUser(seen sighting, c hostcmd.Command) bool {
 	return s.choosesUser(c) && len(seen.ids) > 0 && seen.listens == s.Record.Listens && !s.hasUser(seen)
 }
 
@@ -107,7 +108,7 @@ func (s Service) hasUser(seen sighting) bool {
 }
 
 // start runs a command, and returns once the node has a process. The command is never killed, because it may be the node itself.
-func (s Service) start(ctx context.Context, c procs.Command, start Starter, isOff func(sighting) bool) error {
+func (s Service) start(ctx context.Context, c hostcmd.Command, start Starter, isOff func(sighting) bool) error {
 	ended := make(chan error, 1)
 	go func() { ended <- runToEnd(c, s.launching(start)) }() // it ends with the command, or with this process
 	var failure error
@@ -171,7 +172,7 @@ func (s Service) awaitReady(ctx context.Context, start Starter) (hasEnded bool, 
 	}
 }
 
-func runToEnd(c procs.Command, start Starter) error {
+func runToEnd(c hostcmd.Command, start Starter) error {
 	var output bytes.Buffer
 	c.Detach = true
 	status, err := c.Run(context.Background(), start, &output, &output)

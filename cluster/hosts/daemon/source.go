@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/internal/input/textfile"
+	"chaosctl/internal/linux/hostcmd"
 	"chaosctl/internal/linux/procs"
 )
 
@@ -99,7 +100,7 @@ func (s Service) readUnit(ctx context.Context, start Starter) ([]int, error) {
 }
 
 // output runs a command. One that fails without a word has found nothing, like pgrep.
-func output(ctx context.Context, c procs.Command, start Starter) (string, error) {
+func output(ctx context.Context, c hostcmd.Command, start Starter) (string, error) {
 	var stdout, stderr bytes.Buffer
 	c.Detach = true // which limits the output
 	status, err := c.Run(ctx, start, &stdout, &stderr)

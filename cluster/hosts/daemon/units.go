@@ -7,12 +7,13 @@ import (
 	"strconv"
 	"strings"
 
+	"chaosctl/internal/linux/hostcmd"
 	"chaosctl/internal/linux/procs"
 	"chaosctl/internal/stdlib/each"
 )
 
 func systemctl(ctx context.Context, start Starter, args ...string) (string, error) {
-	return output(ctx, procs.Command{Args: append([]string{"systemctl"}, args...)}, start)
+	return output(ctx, hostcmd.Command{Args: append([]string{"systemctl"}, args...)}, start)
 }
 
 func mainPID(ctx context.Context, start Starter, unit string) ([]int, error) {

@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/linux/hostcmd"
 	"chaosctl/internal/linux/userenv"
 	"chaosctl/internal/stdlib/each"
 	"chaosctl/internal/stdlib/joined"
@@ -28,7 +28,7 @@ type Client struct{ Context, Namespace string }
 // command gets a session of its own, because faults are healed through it after Ctrl-C.
 func (c Client) command(ctx context.Context, args ...string) *exec.Cmd {
 	env, err := userenv.Load()
-	path, missing := procs.LookPath("kubectl", env.Get("PATH"))
+	path, missing := hostcmd.LookPath("kubectl", env.Get("PATH"))
 	cmd := exec.CommandContext(ctx, path, append([]string{"--context=" + c.Context, "--namespace=" + c.Namespace}, args...)...)
 	cmd.Env, cmd.Err, cmd.SysProcAttr, cmd.WaitDelay = env.WithoutSecrets(), cmp.Or(err, missing), &syscall.SysProcAttr{Setsid: true}, time.Second
 	return cmd

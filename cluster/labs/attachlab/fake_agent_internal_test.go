@@ -15,7 +15,7 @@ import (
 	"chaosctl/cluster/hosts/agent"
 	"chaosctl/cluster/hosts/agent/wire"
 	"chaosctl/cluster/hosts/daemon"
-	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/linux/hostcmd"
 )
 
 const (
@@ -156,7 +156,7 @@ func (f *fakeAgent) handleService() {
 	handle(f, "run", f.run)
 }
 
-func (f *fakeAgent) run(ctx context.Context, c agent.Command) (status procs.Status, err error) {
+func (f *fakeAgent) run(ctx context.Context, c agent.Command) (status hostcmd.Status, err error) {
 	out := wire.Output(ctx, 0)
 	switch line := strings.Join(c.Args, " "); {
 	case line == "stop":

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/linux/hostcmd"
 	"chaosctl/internal/linux/userenv"
 )
 
@@ -52,7 +52,7 @@ func (p process) assume() (path string, err error) {
 	if err != nil {
 		return "", err
 	}
-	if path, err = procs.LookPath(p.Args[0], userenv.Environment(p.Env).Get("PATH")); err != nil {
+	if path, err = hostcmd.LookPath(p.Args[0], userenv.Environment(p.Env).Get("PATH")); err != nil {
 		return "", serviceError{fmt.Errorf("%w in the image", err)}
 	}
 	if err := checkProgram(path); err != nil {

@@ -1,4 +1,4 @@
-// Package procs starts, finds, inspects and kills the processes of this host.
+// Package procs finds, inspects and kills the processes of this host.
 package procs
 
 import (

@@ -16,7 +16,7 @@ import (
 
 	"chaosctl/cluster/hosts/agent/journal"
 	"chaosctl/cluster/hosts/daemon"
-	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/linux/hostcmd"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -38,13 +38,13 @@ func TestEntryStaysUntilTheNodeIsReady(t *testing.T) {
 	node, start := exec.Command("sleep", "600"), (*exec.Cmd).Start
 	must(node.Start())
 	defer func() { _, _ = node.Process.Kill(), node.Wait() }()
-	service := daemon.Service{PIDs: &procs.Command{Args: []string{"echo", fmt.Sprint(node.Process.Pid)}}, Probe: health.URL, Patience: time.Millisecond}
+	service := daemon.Service{PIDs: &hostcmd.Command{Args: []string{"echo", fmt.Sprint(node.Process.Pid)}}, Probe: health.URL, Patience: time.Millisecond}
 	service, err := service.Observe(t.Context(), start)
 	must(err)
 	j, err := journal.Create(t.TempDir())
 	must(err)
 	defer j.Lock.Close()
-	_, err = j.Add(journal.Undo{What: "start it", Service: &service, Command: &procs.Command{Args: []string{"false"}}})
+	_, err = j.Add(journal.Undo{What: "start it", Service: &service, Command: &hostcmd.Command{Args: []string{"false"}}})
 	must(err)
 
 	isSick.Store(true)

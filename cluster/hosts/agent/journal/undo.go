@@ -14,6 +14,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/hosts/agent/firewall"
 	"chaosctl/cluster/hosts/daemon"
+	"chaosctl/internal/linux/hostcmd"
 	"chaosctl/internal/linux/procs"
 	"chaosctl/internal/network/netspace"
 )
@@ -23,12 +24,12 @@ import (
 type Undo struct {
 	What string `json:"what"` // for people, such as "start etcd"
 
-	Signal    syscall.Signal  `json:"signal,omitempty"`
-	Processes []procs.ID      `json:"processes,omitempty"` // those that have ended are left out
-	Chain     *firewall.Chain `json:"chain,omitempty"`
-	Network   string          `json:"network,omitempty"` // the namespace of the chain; empty for that of the host
-	Command   *procs.Command  `json:"command,omitempty"` // must exit with 0; it always runs detached
-	Timeout   time.Duration   `json:"timeout,omitempty"` // of the command; by default one minute
+	Signal    syscall.Signal   `json:"signal,omitempty"`
+	Processes []procs.ID       `json:"processes,omitempty"` // those that have ended are left out
+	Chain     *firewall.Chain  `json:"chain,omitempty"`
+	Network   string           `json:"network,omitempty"` // the namespace of the chain; empty for that of the host
+	Command   *hostcmd.Command `json:"command,omitempty"` // must exit with 0; it always runs detached
+	Timeout   time.Duration    `json:"timeout,omitempty"` // of the command; by default one minute
 	// Service is restored after the processes have ended. The command starts it if that is needed.
 	Service *daemon.Service `json:"service,omitempty"`
 	// Once is for a command that fails if there is nothing to take back. Its entry is dropped after the first attempt.

@@ -15,6 +15,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/files/filetree"
+	"chaosctl/internal/linux/hostcmd"
 	"chaosctl/internal/linux/procs"
 	"chaosctl/internal/stdlib/wait"
 )
@@ -77,7 +78,7 @@ func (n *Node) latest() run {
 }
 
 // Run starts the node and returns how it has ended. The end of ctx kills it.
-func (n *Node) Run(ctx context.Context, c procs.Command, started func(pid int), output io.Writer) (cluster.Exit, error) {
+func (n *Node) Run(ctx context.Context, c hostcmd.Command, started func(pid int), output io.Writer) (cluster.Exit, error) {
 	cmd := c.Cmd()
 	if err := n.prepare(cmd); err != nil {
 		return cluster.Exit{}, err
@@ -117,7 +118,7 @@ func (n *Node) prepare(cmd *exec.Cmd) error {
 }
 
 // RunBeside runs a command that is no process of the node.
-func (n *Node) RunBeside(ctx context.Context, c procs.Command, stdout, stderr io.Writer) (procs.Status, error) {
+func (n *Node) RunBeside(ctx context.Context, c hostcmd.Command, stdout, stderr io.Writer) (hostcmd.Status, error) {
 	return c.Run(ctx, func(cmd *exec.Cmd) error {
 		if err := n.prepare(cmd); err != nil {
 			return err

@@ -15,6 +15,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/hosts/agent/supervisor"
+	"chaosctl/internal/linux/hostcmd"
 	"chaosctl/internal/linux/procs"
 	"chaosctl/test/support/needs"
 	"chaosctl/test/support/sshhosts"
@@ -35,7 +36,7 @@ func TestADaemonBelongsToItsNode(t *testing.T) {
 	output, exits := cluster.NewTail(10), make(chan cluster.Exit)
 	go func() {
 		script := `getent hosts "$(uname -n)"; (setsid sleep 600 &); echo started; exec sleep 600`
-		exit, err := n.Run(t.Context(), procs.Command{Args: []string{"sh", "-c", script}}, func(int) {}, output)
+		exit, err := n.Run(t.Context(), hostcmd.Command{Args: []string{"sh", "-c", script}}, func(int) {}, output)
 		if err != nil {
 			t.Error(err)
 		}

@@ -1,4 +1,5 @@
-package procs
+// Package hostcmd runs a program on a host, as some user and with a clean environment.
+package hostcmd
 
 import (
 	"cmp"
@@ -18,6 +19,7 @@ import (
 
 	"chaosctl/internal/input/secret"
 	"chaosctl/internal/input/textfile"
+	"chaosctl/internal/linux/procs"
 )
 
 // Command is a program to run on a host.
@@ -157,7 +159,7 @@ func (c Command) Run(ctx context.Context, start func(*exec.Cmd) error, stdout, s
 	pid, killed := cmd.Process.Pid, make(chan struct{})
 	spare := context.AfterFunc(ctx, func() {
 		defer close(killed)
-		KillTrees(pid)
+		procs.KillTrees(pid)
 		_ = syscall.Kill(-pid, syscall.SIGKILL) // the orphans in its group
 	})
 	defer func() {
