@@ -93,6 +93,9 @@ func TestCheck(t *testing.T) {
 		"a wrong value": {func(d string) string { return strings.Replace(d, `"{{.Value}}"`, `"x"`, 1) }, "read", `"x"`},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if name == "refused keys" { // each write starts a shell and curl
+				needs.Long(t)
+			}
 			t.Parallel()
 			failed, details := "", ""
 			task := newTask(t, test.change)

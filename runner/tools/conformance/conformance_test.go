@@ -122,9 +122,10 @@ func check(t *testing.T, text string) []conformance.Result {
 func TestCorrectFaultsPass(t *testing.T) {
 	t.Parallel()
 	needs.Namespaces(t)
-	short := []string{"broken", "pause", "kill", "partition", "dns_error", "crash_at(hold=10ms)", "server_error", "upgrade(nodes=any,down=1ms,interval=1ms)"}
+	short := []string{"broken", "pause", "kill", "partition", "dns_error", "server_error", "upgrade(nodes=any,down=1ms,interval=1ms)"}
 	long := []string{
 		"lose_disk", "drop_acks", "disk_error", "bandwidth", "stop", "crash_loop(count=3,interval=1ms)", "cpu_pressure(for=1ms)", "memory_limit", "file_limit",
+		"crash_at(hold=10ms)",
 	}
 	for _, text := range slices.Concat(short, long) {
 		t.Run(text, func(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 
 	"chaosctl/server/internal/migrate"
 	"chaosctl/server/internal/store/postgres"
+	"chaosctl/test/support/needs"
 	testserver "chaosctl/test/support/postgres"
 )
 
@@ -107,6 +108,7 @@ func TestRepeatOriginalFileToPostgres(t *testing.T) {
 
 // TestStoppedPostgres stops the server of the destination and of the source half-way.
 func TestStoppedPostgres(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	server := testserver.Start(t)
 	from, to := file(t, "from.db"), server.NewDatabase(t, "to")

@@ -13,6 +13,7 @@ import (
 	"chaosctl/server/internal/memory"
 	"chaosctl/server/internal/migrate"
 	"chaosctl/server/internal/store"
+	"chaosctl/test/support/needs"
 )
 
 func change(t *testing.T, open func(*testing.T) store.Store, do func(store.Tx) error) {
@@ -122,6 +123,7 @@ func TestVerifyFindsLosses(t *testing.T) {
 
 // TestVerifyWhileSourceChanges writes to the source after the migration has begun to read it.
 func TestVerifyWhileSourceChanges(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	full := file(t, "full.db")
 	fill(t, full, 100)

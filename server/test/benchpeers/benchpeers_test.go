@@ -155,6 +155,7 @@ func TestDelayProxy(t *testing.T) {
 }
 
 func TestMemoryServer(t *testing.T) {
+	needs.Long(t)
 	server := filepath.Join(t.TempDir(), "ai-memory")
 	if err := gobuild.Programs(t.Context(), filepath.Dir(server), "chaosctl/cmd/ai-memory"); err != nil {
 		t.Fatal(err)

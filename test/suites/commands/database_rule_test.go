@@ -51,6 +51,7 @@ func runDatabaseCases(t *testing.T, cases []databaseCase) {
 }
 
 func TestLogsAreOnlyListed(t *testing.T) {
+	needs.Long(t)
 	const (
 		schema = accounts + "CREATE TABLE job_runs (note text);"
 		logs   = `sql "INSERT INTO job_runs VALUES ('begun')"; `
@@ -62,6 +63,7 @@ func TestLogsAreOnlyListed(t *testing.T) {
 }
 
 func TestHiddenWritesGetFaults(t *testing.T) {
+	needs.Long(t)
 	const (
 		pay  = accounts + "CREATE FUNCTION pay(n int) RETURNS int LANGUAGE sql AS 'UPDATE accounts SET balance = balance + 5 WHERE id = n RETURNING 1';"
 		view = "CREATE VIEW due AS SELECT pay(1) AS n;"
@@ -81,6 +83,7 @@ func TestHiddenWritesGetFaults(t *testing.T) {
 }
 
 func TestConcurrentStatementIsCanceled(t *testing.T) {
+	needs.Long(t)
 	const (
 		schema = accounts + "CREATE TABLE events (n int) PARTITION BY LIST (n); CREATE TABLE first PARTITION OF events FOR VALUES IN (1);"
 		errors = "--fault server_error"
@@ -95,6 +98,7 @@ func TestConcurrentStatementIsCanceled(t *testing.T) {
 }
 
 func TestTableOfIDsMayHaveGaps(t *testing.T) {
+	needs.Long(t)
 	const (
 		tables = "CREATE TABLE invoice (id bigint PRIMARY KEY); CREATE TABLE line (invoice bigint);" +
 			"CREATE TABLE counters (name varchar(20) PRIMARY KEY, n bigint); INSERT INTO counters VALUES ('sent', 0);"

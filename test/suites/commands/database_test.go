@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"chaosctl/reports"
+	"chaosctl/test/support/needs"
 )
 
 // newBank has the files of testdata/interest in the user's folder.
@@ -39,6 +40,9 @@ func TestInterestIsPaidOnce(t *testing.T) {
 			{"marks-progress", "--fault kill,server_error", pass, leftOut},
 		} {
 			t.Run(server+" "+c.job, func(t *testing.T) {
+				if server != "postgres" {
+					needs.Long(t)
+				}
 				newBank(t).sweep(c.status, fmt.Sprintf("--system %s.yaml %s -- ./job %[1]s %[3]s", server, c.flags, c.job), c.output)
 			})
 		}
@@ -51,7 +55,7 @@ func TestVerdictsOnADatabase(t *testing.T) {
 		raise      = "'UPDATE accounts SET balance = balance + 1'"
 		mariadb    = "mariadb --no-defaults -u root app "
 	)
-	for _, c := range []struct {
+	for i, c := range []struct {
 		name, arguments string
 		status          int
 		output          string
@@ -120,7 +124,12 @@ func TestVerdictsOnADatabase(t *testing.T) {
 		{"no commit", onPostgres + "-- true", inconclusive, "has not connected to the cluster"},
 		{"fault for files", onPostgres + "--fault power_cut -- true", usage, "kill, lost_connection, server_error"},
 	} {
-		t.Run(c.name, func(t *testing.T) { newBank(t).sweep(c.status, c.arguments, c.output) })
+		t.Run(c.name, func(t *testing.T) {
+			if i > 3 && c.status != usage { // each starts a database
+				needs.Long(t)
+			}
+			newBank(t).sweep(c.status, c.arguments, c.output)
+		})
 	}
 }
 

@@ -75,23 +75,23 @@ func TestReleases(t *testing.T) {
 
 			isExtensible := old.hasCommand(t, "chaosctl", "plugin") // all of these came with the same release
 			run("plugins", isExtensible, long(checkPlugins))
-			run("plugin_protocol", isExtensible, checkPluginProtocol)
+			run("plugin_protocol", isExtensible, long(checkPluginProtocol))
 			run("clients", isNewest, checkClients)
 			run("transactions", isExtensible, checkHistories("append"))
-			run("queues", isExtensible, checkHistories("queue"))
-			run("recipes", isExtensible, checkRecipes)
-			run("attach", isExtensible, checkAttach)
-			run("journals", isExtensible, checkJournals)
-			run("workers", isExtensible, checkWorkers)
+			run("queues", isExtensible, long(checkHistories("queue")))
+			run("recipes", isExtensible, long(checkRecipes))
+			run("attach", isExtensible, long(checkAttach))
+			run("journals", isExtensible, long(checkJournals))
+			run("workers", isExtensible, long(checkWorkers))
 
-			run("search", r.hasImages, checkSearch)
+			run("search", r.hasImages, long(checkSearch))
 			run("application", r.hasImages, long(checkApplication))
-			run("compose", r.hasImages, checkCompose)
-			run("image_cache", r.hasImages, checkImageCache)
-			run("container_journals", r.hasImages, checkContainerJournals)
+			run("compose", r.hasImages, long(checkCompose))
+			run("image_cache", r.hasImages, long(checkImageCache))
+			run("container_journals", r.hasImages, long(checkContainerJournals))
 
 			run("reproducers", r.hasReproducers, checkReproducers)
-			run("profile", r.hasReproducers, checkProfile)
+			run("profile", r.hasReproducers, long(checkProfile))
 			run("login", r.hasReproducers, long(checkNotes("notes.yaml")))
 			run("drivers", r.hasReproducers, checkNotes("notes_driven.yaml"))
 			run("watches", r.hasReproducers, checkCoordinator("watch"))
@@ -99,11 +99,11 @@ func TestReleases(t *testing.T) {
 			run("plain_lab", r.hasReproducers, checkPlainLab)
 
 			run("chains", r.hasChains, checkChain)
-			run("controls", r.hasChains, checkControls)
-			run("narrowed_entry", r.hasChains, checkNarrowedEntry)
-			run("drive", r.hasChains, checkPowerCut("drive", "sandbox"))
-			run("disk_model", r.hasChains, checkPowerCut("model", "plain"))
-			run("recording", r.hasChains, checkRecording)
+			run("controls", r.hasChains, long(checkControls))
+			run("narrowed_entry", r.hasChains, long(checkNarrowedEntry))
+			run("drive", r.hasChains, long(checkPowerCut("drive", "sandbox")))
+			run("disk_model", r.hasChains, long(checkPowerCut("model", "plain")))
+			run("recording", r.hasChains, long(checkRecording))
 			run("archive", r.hasChains, checkArchive)
 			run("loss_in_chain", r.hasChains, long(checkLossInChain))
 			run("early_invariant", r.hasChains, long(checkEarlyInvariant))
@@ -111,26 +111,26 @@ func TestReleases(t *testing.T) {
 
 			run("http_request", r.hasRequests, checkRequest("http", "POST /charges/*"))
 			run("redis_request", r.hasRequests, long(checkRequest("redis", "RPUSH charges")))
-			run("exchange", r.hasRequests, checkRequest("unknown", "exchange 3"))
+			run("exchange", r.hasRequests, long(checkRequest("unknown", "exchange 3")))
 			run("whole_life", r.hasRequests, long(checkWholeLife("unsynced-reopening")))
 			run("single_errors", r.hasRequests, long(checkWholeLife("spoiled-stop")))
 			run("command_result", r.hasRequests, checkCommandResult)
 			run("up_python", isNewest, checkUpFromPython)
-			run("up_http", isNewest, checkUpFromHTTP)
+			run("up_http", isNewest, long(checkUpFromHTTP))
 			run("up_go", isNewest, long(checkUpFromGo))
 
 			run("guilty_request", r.hasRoles, checkGuiltyRequest)
-			run("roles", r.hasRoles, checkRoles)
+			run("roles", r.hasRoles, long(checkRoles))
 			run("listed_difference", r.hasRoles, checkListedDifference)
-			run("failed_difference", r.hasRoles, checkFailedDifference)
+			run("failed_difference", r.hasRoles, long(checkFailedDifference))
 			run("command_problems", r.hasRoles, checkSweep(saveInPlace, saveSafely))
-			run("migration_result", r.hasRoles, checkSweep(migrateInSteps, migrateAtOnce, "--system", "postgres", "--fault", "kill"))
+			run("migration_result", r.hasRoles, long(checkSweep(migrateInSteps, migrateAtOnce, "--system", "postgres", "--fault", "kill")))
 			run("stored_credentials", r.hasRoles, checkStoredCredentials)
 		})
 	}
 }
 
-// long marks a check that compiles this tree again, waits for long limits, runs many cycles or varies another check.
+// long marks a check that compiles this tree again, takes more than some seconds, or varies another check.
 func long(check func(t *testing.T, old, current programs)) func(t *testing.T, old, current programs) {
 	return func(t *testing.T, old, current programs) {
 		needs.Long(t)

@@ -81,6 +81,7 @@ func mustMake(t *testing.T, dir string, args ...string) {
 
 // TestPackages builds for this machine only, because another architecture would compile everything again.
 func TestPackages(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	dist := func(version, formats string) string {
 		dir := t.TempDir()

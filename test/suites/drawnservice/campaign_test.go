@@ -45,6 +45,7 @@ type campaign struct {
 
 // TestDrawnCampaigns needs root, for power cuts. The flag -artifacts of "go test" keeps the descriptions, records and campaigns.
 func TestDrawnCampaigns(t *testing.T) {
+	needs.Long(t)
 	needs.Namespaces(t)
 	if *seeds < 1 || *first < 1 || *atOnce < 1 {
 		t.Fatal("-seeds, -first and -at-once must be at least 1")

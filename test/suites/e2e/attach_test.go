@@ -19,6 +19,7 @@ import (
 	"testing"
 	"time"
 
+	"chaosctl/test/support/needs"
 	"chaosctl/test/support/sshhosts"
 )
 
@@ -268,6 +269,7 @@ func TestCheckSystemNamesAllKeysThatItLeaves(t *testing.T) {
 
 // TestAttachedOverSSH has one member on each host, which a command finds and a command stops.
 func TestAttachedOverSSH(t *testing.T) {
+	needs.Long(t)
 	replacements := []string{
 		"127.0.0.1:2379$member", "198.19.0.$((member + 1)):2379", "127.0.0.1:2380$member", "198.19.0.$((member + 1)):2380",
 		`pid_file: "{{.Vars.data}}/{{.Node}}.pid"`, "pids: pgrep -x etcd\n  stop: pkill -x etcd\n  dir: '{{.Folder}}'",

@@ -10,6 +10,7 @@ import (
 
 	"chaosctl/internal/input/faultexpr"
 	"chaosctl/reports"
+	"chaosctl/test/support/needs"
 )
 
 func mailerProject(t *testing.T) project {
@@ -42,6 +43,7 @@ func TestHangIsNamedByTheRequestWithoutATimeout(t *testing.T) {
 }
 
 func TestSlowWorkerGetsTheMeasuredTimeForItsBacklog(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	const perMail = 50 * time.Millisecond
 	run := []string{"run", "--system", "mailer.yaml", "--set", "seconds=0.05"}

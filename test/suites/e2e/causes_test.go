@@ -34,6 +34,7 @@ func runCauses(p project, status int, fault string, more ...string) metrics.Summ
 }
 
 func TestEntryOfAChainAcceptsOnlyItsCause(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	const chain = "stop(down=20ms) then at once power_cut(down=20ms) with(burst=10)"
 	p := newCausesProject(t)

@@ -109,6 +109,7 @@ func TestReplayRejectsAFixThatOnlyLooksFirst(t *testing.T) {
 }
 
 func TestRegressionTestFollowsARenamedRequest(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	p := bankProject(t)
 	p.reliableReproducer("old/bug.yaml")

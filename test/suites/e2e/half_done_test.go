@@ -32,6 +32,7 @@ func aloneWith(operation, fault, request string) string {
 }
 
 func TestHalfDoneOperationFailsUntilItIsFixed(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	p := sqlshopProject(t, "postgres", "")
 	s := p.ask(1, "run", "--system", "shop.yaml", "--set", "bugs=half_user", "--cycles", "1", "--max-recovery", "3s",

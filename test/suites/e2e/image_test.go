@@ -14,6 +14,7 @@ import (
 	"chaosctl/metrics"
 	"chaosctl/test/support/gobuild"
 	"chaosctl/test/support/images"
+	"chaosctl/test/support/needs"
 )
 
 // imageEntryPoint drops root as official images do, and checks its surroundings.
@@ -141,6 +142,7 @@ func TestImageWithoutRoot(t *testing.T) {
 }
 
 func TestImageRestarts(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	needRoot(t)
 	w := imageWorkspace(t, 0)

@@ -158,6 +158,7 @@ func TestPowerCutAsRootFindsTheBugsOfBothDisks(t *testing.T) {
 }
 
 func TestFixCountsOnlyOnADiskThatHasFailed(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	needRoot(t)
 	w := newHabitStore(t, newWorkspace(t, 0), "aio")

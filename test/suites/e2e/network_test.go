@@ -54,6 +54,7 @@ func TestNetworkFaultsExposeTheirDefects(t *testing.T) {
 
 // TestCatchUpOverASlowLink uses a server that pulls all rows in one request with a fixed timeout.
 func TestCatchUpOverASlowLink(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	const schedule = "bandwidth(nodes=2,rate=1mbit,for=100ms,until=settled) and kill(node=2) with(writes=200)"
 	r := chaosctl(t, currentUser(), "run", "--bin", program("tinyserver-fixed-timeout"), "--fault", schedule, "--cycles", "1", "--settle-timeout", "2s", "--max-recovery", "2s")

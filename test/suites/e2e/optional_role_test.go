@@ -5,6 +5,8 @@ package e2e_test
 import (
 	"strings"
 	"testing"
+
+	"chaosctl/test/support/needs"
 )
 
 const withOptionalRole = `name: shop
@@ -18,6 +20,7 @@ defaults: {writes: 30, concurrency: 2, parallel: 1}
 `
 
 func TestFaultAtOptionalRoleDoesNotExcuseItsCaller(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	for _, test := range []struct {
 		habit, fault string

@@ -50,6 +50,7 @@ func TestRestartAfterADiskErrorHidesNoDefect(t *testing.T) {
 }
 
 func TestTrustedRoleIsRestartedAfterADiskError(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	run := func(habit string, status int) metrics.Record {
 		r := chaosctl(t, currentUser(),

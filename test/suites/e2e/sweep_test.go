@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"chaosctl/runner/reproducer"
+	"chaosctl/test/support/needs"
 )
 
 func TestSweepFindsANewKeyOnTheFirstCluster(t *testing.T) {
@@ -51,6 +52,7 @@ func parcelsProject(t *testing.T) project {
 }
 
 func TestFaultThatBreaksOneOfTwoWorkersGetsTheBlame(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	schedule := `on operation "order" reset_connections(node=web,request="PUT /parcels/*",count=1) then at once ` +
 		`on operation "order" drop_acks(node=web,request="PUT /shipments/*",count=1) with(burst=1,clients=1)`
@@ -61,6 +63,7 @@ func TestFaultThatBreaksOneOfTwoWorkersGetsTheBlame(t *testing.T) {
 }
 
 func TestStartMayFailFastButMustNotDropOpenWork(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	schedule := `reset_connections(node=web,direction=out,request="PUT /claims/*",count=1,wait=30s,for=30s) ` +
 		`and after 150ms kill(node=web,down=20ms) with(burst=40)`
