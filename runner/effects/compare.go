@@ -49,6 +49,9 @@ func (c comparison) wholeEffect(found changes) history.Effect {
 		if part.State == history.PartTwice && q.Measure == rowsAdded && c.hasForeignRows(b, q, found) {
 			part.State = history.PartDone
 		}
+		if part.State == history.PartTwice && q.Measure == rowsAdded && c.isReversed(b, q.Table, found) {
+			part.State = history.PartMissing
+		}
 		if part.State == history.PartDone && isSecondRowChanged(b, c.subject, q, own, found) {
 			part.State = history.PartTwice
 		}
@@ -62,6 +65,14 @@ func (c comparison) wholeEffect(found changes) history.Effect {
 		}
 	}
 	return e
+}
+
+// isReversed reports whether the new rows of a table cancel each other, as a debit and its reversal in a ledger do.
+func (c comparison) isReversed(b *baseline, table sqlstate.Object, found changes) bool {
+	return b.hasAmountsThat(table, func(amount quantity) bool {
+		own, isKnown := c.withoutOthers(amount, found[amount])
+		return isKnown && isNear(own, 0)
+	})
 }
 
 // stateOfNumber returns "" unless the table has exactly the usual new rows.

@@ -97,6 +97,13 @@ func (b *baseline) addsRequestedAmount(table sqlstate.Object) bool {
 	return b.has(func(q quantity, t term) bool { return q.Table == table && q.Measure == amountAdded && t.Number != "" })
 }
 
+// hasAmountsThat reports whether an operation adds amounts of its request to a table, and a function accepts each of them.
+func (b *baseline) hasAmountsThat(table sqlstate.Object, accepts func(quantity) bool) bool {
+	return b.addsRequestedAmount(table) && !b.has(func(q quantity, t term) bool {
+		return q.Table == table && q.Measure == amountAdded && t.Number != "" && !accepts(q)
+	})
+}
+
 // hasAmount reports whether an operation changes a number in a table by more than a count of one.
 func (b *baseline) hasAmount(table sqlstate.Object, m measure) bool {
 	return b.has(func(q quantity, t term) bool {

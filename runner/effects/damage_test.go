@@ -42,6 +42,19 @@ func addRow(table string, factor int) func(*shop, request) {
 	return func(s *shop, r request) { s.put(table, fmt.Sprint(r.key, r.isHit), factor*r.amount) }
 }
 
+// reversedOrder takes its debit back if it meets the fault, and then responds with a status.
+func reversedOrder(status int) script {
+	return func(s *shop, r request) int {
+		addRow("ledger", -1)(s, r)
+		if r.isHit {
+			s.put("ledger", r.key+" reversed", r.amount)
+			return status
+		}
+		s.put("orders", r.key, 0)
+		return 200
+	}
+}
+
 // signUpWithSession refuses a retry, although only the session is missing.
 func signUpWithSession(s *shop, r request) int {
 	if s.has("users", r.key) {
@@ -174,6 +187,8 @@ func TestDamageIsToldFromHarmlessDifferences(t *testing.T) {
 		"an older row stays changed":     {script: failsAfter(func(s *shop, r request) { s.raise(r.amount) }), want: "[accounts.amount]"},
 		"an unused leftover":             {script: failsAfter(addRow("addresses", 0)), reads: "addresses", want: listed},
 		"a leftover that counts":         {script: failsAfter(addRow("ledger", 1)), reads: "ledger", want: "[ledger]"},
+		"a debit is reversed":            {script: reversedOrder(503), reads: "ledger"},
+		"reversed, yet a success":        {script: reversedOrder(200), reads: "ledger", want: "[ledger]"},
 		"a number stays lower":           {script: numberedOrder(1), want: "[orders.amount]"},
 		"a number counts attempts":       {script: numberedOrder(3)},
 	} {

@@ -142,7 +142,12 @@ func (c *PairComparison) compare(race PairRun, found run, s *reference) (parts [
 		isBranch := state == history.PartRepeated && graphColumn.MatchString(sqlstate.SnakeCase(q.Column))
 		isDamage := w < unread && !isBranch
 		if q == rows && surplusRows > 0 {
-			hasAmount := w == counting && c.baselineFor(q).Terms[rows] != nil
+			b := c.baselineFor(q)
+			isReversed := b.hasAmountsThat(q.Table, func(amount quantity) bool {
+				n, isKnown := expected[amount]
+				return isKnown && isNear(found.changes[0][amount], n)
+			})
+			hasAmount := w == counting && b.Terms[rows] != nil && !isReversed
 			isLeftover := hasFailedStep && !hasAmount
 			isDamage = isDamage && !isLeftover && !hasOtherKindOfRow(rows, found.changes[0], expected) && !c.logsMeeting(rows, found)
 		}
