@@ -169,7 +169,11 @@ func (a applicationAdapter) performSteps(ctx context.Context, n cluster.NodeConf
 			break
 		}
 		v := withSeeds(p.addTo(a.variables(n)), c, p.step)
-		got := from.do(ctx, step, request.Call{Variables: v, Timeout: a.timeout, Sent: sent})
+		call := request.Call{Variables: v, Timeout: a.timeout, Sent: sent}
+		if isCued {
+			call.Grace = c.Cue.Grace
+		}
+		got := from.do(ctx, step, call)
 		if len(p.seen.Steps) == p.step { // the login has failed
 			announce(v.WithClient(from.client.Number()))
 		}

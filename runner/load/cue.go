@@ -1,6 +1,10 @@
 package load
 
-import "chaosctl/cluster"
+import (
+	"time"
+
+	"chaosctl/cluster"
+)
 
 // Cue lets the harness choose the moment of one step of an operation, so that it meets a step of another operation.
 type Cue struct {
@@ -9,6 +13,8 @@ type Cue struct {
 	Before func() bool
 	// After gets the result and the text of the request. The later steps follow when it returns.
 	After func(result cluster.WriteResult, request string)
+	// Grace is added to the timeout of that step, because it also waits for the other operation.
+	Grace time.Duration
 
 	// Shared is the number of steps after which the first operation leaves its state for the second, which begins there.
 	Shared int

@@ -39,6 +39,7 @@ func (r *Round) begin(ctx context.Context, step history.OperationStep, cue *load
 	s.done = make(chan struct{})
 	cue.Step = step.Number - 1
 	cue.Shared = r.Shared
+	cue.Grace = r.patience() + r.latency // a blocked second step waits for the hold, and then for the first step
 	cue.Before = func() bool {
 		if wait.IsClosed(s.resume) { // it is a retry after the run
 			return true
@@ -164,6 +165,9 @@ func (r *Round) runSerial(ctx context.Context, order string) error {
 	return nil
 }
 
+// patience returns the time after which the second step counts as blocked.
+func (r *Round) patience() time.Duration { return 2*r.latency + leastPatience }
+
 // runRace holds the first step at a request until the second has ended or is blocked. The hit is nil if the request has not come.
 //
 // The second step counts as blocked once it takes much longer than in a serial order. That needs no knowledge of the lock, which may be
@@ -181,7 +185,7 @@ func (r *Round) runRace(ctx context.Context, at Request) (_ effects.PairRun, hit
 		second.send(race.Held)
 		select {
 		case <-second.responded:
-		case <-time.After(2*r.latency + leastPatience):
+		case <-time.After(r.patience()):
 		}
 		race.Released = r.Elapsed()
 		hit = release()

@@ -186,6 +186,7 @@ type Transport struct {
 type Call struct {
 	Variables expand.Variables
 	Timeout   time.Duration   // replaces the default of the place, unless it is 0
+	Grace     time.Duration   // is added to any timeout
 	Sent      func()          // may be nil
 	Run       cluster.RunFunc // runs commands in places that are OnNode
 	Replace   func(*exec.Cmd) // changes a command before it runs; may be nil
@@ -241,7 +242,7 @@ func (r *Request) send(ctx context.Context, t Transport, c Call) Response {
 	}
 	if timeout := cmp.Or(r.spec.Timeout, c.Timeout, r.rules.Timeout); timeout > 0 {
 		var cancel context.CancelFunc
-		ctx, cancel = wait.ResponseTimeout(ctx, timeout)
+		ctx, cancel = wait.ResponseTimeout(ctx, timeout+c.Grace)
 		defer cancel()
 	}
 	limit := cmp.Or(r.rules.maxResponse, bounded.MaxAnswer)

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"chaosctl/metrics"
+	"chaosctl/test/support/needs"
 )
 
 func invoicesProject(t *testing.T) project {
@@ -57,6 +58,14 @@ func TestRaceIsReplayedUntilItIsFixed(t *testing.T) {
 	p.wantReplay(1, metrics.SameFailure, f.Reproducer, "--set", "guard=late_lock")
 	if fixed := p.wantReplay(0, metrics.Fixed, f.Reproducer, "--set", "guard=for_update"); fixed.Replay.Varied != 1 {
 		t.Errorf("the replay has not tried the other holds: %+v", fixed.Replay)
+	}
+}
+
+func TestRaceOfASlowStepOutlastsTheTimeoutOfItsClient(t *testing.T) {
+	needs.Long(t)
+	t.Parallel()
+	if s := invoicesProject(t).race(1, "slow", []string{"step=2,holds=first"}); s.Failures[0].Signature != "done twice: pay" {
+		t.Errorf("the failures are %+v", s.Failures)
 	}
 }
 

@@ -1,6 +1,6 @@
 """invoices.py PORT DB REDIS GUARD: an invoice can be paid or canceled once. GUARD is the way in which that holds for two requests at once.
 
-The guards none, late_lock and no_handler are wrong.
+The guards none, slow, late_lock and no_handler are wrong.
 """
 
 import contextlib
@@ -82,6 +82,8 @@ def handle(method, path, body):
         return transact(closed_twice)
     if len(path) == 1:
         return transact(create, body)
+    if GUARD == "slow":
+        time.sleep(1.1)
     with lock(path[1]) if GUARD == "redis_lock" else contextlib.nullcontext():
         return transact(close, int(path[1]), {"pay": "paid", "cancel": "canceled"}[path[2]])
 

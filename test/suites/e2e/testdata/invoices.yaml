@@ -1,6 +1,6 @@
 name: invoices
 vars:
-  guard: {default: none, values: [none, late_lock, no_handler, for_update, unique_index, serializable, version, redis_lock]}
+  guard: {default: none, values: [none, slow, late_lock, no_handler, for_update, unique_index, serializable, version, redis_lock]}
 roles:
   web:
     command: /usr/bin/python3 invoices.py {{.Port}} {{.Roles.db.Host}} {{.Roles.locks.Host}} {{.Vars.guard}}
