@@ -189,7 +189,11 @@ func untriedTargets(s *metrics.SearchSummary) (lines []string) {
 	if s == nil || s.Targets == nil {
 		return nil
 	}
-	for _, name := range s.Targets.Untried {
+	const most = 20 // an application has hundreds
+	for i, name := range s.Targets.Untried {
+		if i == most {
+			return append(lines, fmt.Sprintf("%d more targets not tried: --output json names all", len(s.Targets.Untried)-most))
+		}
 		lines = append(lines, "target not tried: "+name)
 	}
 	return lines
