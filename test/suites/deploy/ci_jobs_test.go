@@ -90,6 +90,7 @@ func TestCIScript(t *testing.T) {
 		"unmatched quote": {`CHAOS_FLAGS="--set 'a" job`, 2, "unmatched quote"},
 		"earlier results": {"mkdir chaos-results; job", 2, "chaos-results exists"},
 		"no reproducers":  {"rm regressions/*; job", 0, "has no reproducers"},
+		"a suite":         {"CHAOS_MODE=search CHAOS_FLAGS='-- false' job", 3, "chaos-results/runs/"},
 		"an unproven fix": {"CHAOS_FLAGS='--cycles 1 --set database=db' job", 3, "INCONCLUSIVE"},
 		"a refused file":  {addRefused + "job", 1, "E_FAULT_UNSUPPORTED"},
 		"a failure stays": {addUnproven + "job", 1, "2 campaigns"},
