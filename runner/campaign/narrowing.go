@@ -83,7 +83,7 @@ func (f *requestFacts) learn(r metrics.Record, signature metrics.Signature) {
 			})
 		}
 	}
-	f.learnFromCrashes(r)
+	f.learnFromOthers(r, signature)
 	for _, w := range r.FaultWindows {
 		if !w.Cleared && r.Verdict != metrics.Pass {
 			continue
@@ -99,14 +99,19 @@ func isAtFaultyRequest(s metrics.Symptom) bool {
 	return s.Interruption != nil && !s.IsUnlinked && !s.Request.IsRace()
 }
 
-// learnFromCrashes counts a request as tried if its caller crashes there. No trial could show more, because the crash ends it. The
-// request would stay open for ever, and keep each other bug of the application from getting its own request.
-func (f *requestFacts) learnFromCrashes(r metrics.Record) {
+// learnFromOthers counts a try as passed if it has another failure. No trial could show more, because that failure ends it. The request
+// would stay open for ever, and keep each other bug of the application from getting its own request. A crash comes with any loss.
+func (f *requestFacts) learnFromOthers(r metrics.Record, signature metrics.Signature) {
 	for _, s := range r.Symptoms {
-		if !s.Signature.IsCrash() || s.Interruption == nil {
-			continue
+		var outcomes []string
+		switch {
+		case s.Interruption == nil:
+		case s.Signature.IsCrash():
+			outcomes = reproducer.LossOutcomes()
+		case isAtFaultyRequest(s) && s.Signature.WithAnyMessage() != signature:
+			outcomes = []string{s.Interruption.Outcome}
 		}
-		for _, outcome := range reproducer.LossOutcomes() {
+		for _, outcome := range outcomes {
 			f.passed[reproducer.Try{Request: s.Interruption.Request, Outcome: outcome}] = true
 		}
 	}

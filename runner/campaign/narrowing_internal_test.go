@@ -5,6 +5,7 @@ import (
 
 	"chaosctl/metrics"
 	"chaosctl/runner"
+	"chaosctl/runner/reproducer"
 )
 
 func TestNewGuiltyRequestRefreshesTheFacts(t *testing.T) {
@@ -42,6 +43,19 @@ func TestRequestAtWhichItsCallerCrashesIsHarmlessForOtherFailures(t *testing.T) 
 		facts.learn(failedRecord([]metrics.Symptom{step.symptom}, nil), lost.Signature)
 		if got := facts.narrowing(nil).Decides(candidates); got != step.isDecided || facts.isGuilty(visit) {
 			t.Errorf("after %s, the facts are %+v", step.symptom.Signature, facts.narrowing(nil))
+		}
+	}
+}
+
+func TestLossThatHasShownAnotherFailureNeedsNoTrial(t *testing.T) {
+	t.Parallel()
+	try := reproducer.Try{Request: "api → db: INCR payments", Outcome: reproducer.LossOutcomes()[0]}
+	twice := metrics.Symptom{Signature: "invariant: once", Checker: "once", Interruption: &metrics.Interruption{Request: try.Request, Outcome: try.Outcome}}
+	for signature, hasPassed := range map[metrics.Signature]bool{"invariant: done": true, twice.Signature: false} {
+		facts := newRequestFacts(metrics.Narrowing{})
+		facts.learn(failedRecord([]metrics.Symptom{twice}, nil), signature)
+		if facts.passed[try] != hasPassed {
+			t.Errorf("for %s, the passed tries are %v", signature, facts.passed)
 		}
 	}
 }
