@@ -52,7 +52,7 @@ func newSearchSource(p *Plan, numbers *numbering, limit *timeLimit, isLocal bool
 			Settings: settings, Seed: uint64(p.Seed), For: p.For, Cycles: p.Cycles,
 			Nodes: p.Nodes, Quorum: p.Quorum, Roles: p.Service.Roles,
 			Writes: p.Writes, Concurrency: p.Concurrency, IsApplication: workload.Family == history.Applications,
-			IsRestless: p.Rate > 0 || workload.Family == history.Drivers,
+			IsRestless: p.Rate > 0 || workload.Family == history.Drivers, HasOnlyDrivers: workload.Family == history.Drivers,
 			Guarantees: p.Guarantees, MaxRecovery: p.MaxRecovery, Known: p.Known,
 			Kinds: p.Registry.Faults, Offers: p.Schedules,
 		}),

@@ -143,6 +143,7 @@ func (g *Generator) Learn(c Cycle, r metrics.Record) (tried []string) {
 			}
 		}
 	}
+	g.hasFailed = g.hasFailed || r.Verdict == metrics.Fail && !metrics.HasOnlyKnownFailures(r)
 	switch last := reached[len(reached)-1].target; {
 	case r.Verdict != metrics.Fail:
 	case last.isRace:

@@ -26,10 +26,11 @@ const (
 )
 
 // isVerdictDue reports whether the tests of the guarantees can wait no longer, given the remaining time of the search. The head starts
-// alone do not ensure that, because they count neither the survey nor the starts of clusters.
+// alone do not ensure that, because they count neither the survey nor the starts of clusters. A campaign that has failed has its
+// verdict already.
 func (s *service) isVerdictDue(remaining time.Duration) bool {
 	isWaiting := slices.ContainsFunc(s.table.guarantees, func(t *target) bool { return t.urgency() == forVerdict })
-	return isWaiting && remaining < s.For/verdictShare
+	return isWaiting && !s.hasFailed && remaining < s.For/verdictShare
 }
 
 // addGuaranteeTests adds a short cycle for each guarantee of the service. The first ones also measure the failover, and record a
@@ -97,7 +98,7 @@ func (g *Generator) TestsDurability(c Cycle) bool {
 func addGuaranteeTest(s *service, guarantee string, with setup, write func(*move)) {
 	t := target{setup: with, priority: forVerdict, isOnce: true}
 	t.isAlone = true
-	if guarantee != "" {
+	if guarantee != "" && !s.HasOnlyDrivers { // their writes are unknown, so no verdict can wait for that test
 		t.name = profile.PromisePrefix + guarantee
 	}
 	t.write = func(m *move) {

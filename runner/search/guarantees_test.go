@@ -9,6 +9,7 @@ import (
 
 	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/profile"
 	"chaosctl/runner/search"
 )
 
@@ -48,6 +49,17 @@ func TestSearchOpensWithAPowerCutIfSyncedIsPromised(t *testing.T) {
 		first := each.Map(search.New(c).Next(time.Minute, search.MaxCycles), func(c search.Cycle) string { return c.Schedule })
 		if slices.Contains(first, "after 500ms power_cut(node=all)") != isSynced {
 			t.Errorf("synced is %v, and the first cluster runs %q", isSynced, first)
+		}
+	}
+}
+
+func TestDriversOweNoTestOfAGuarantee(t *testing.T) {
+	for _, hasOnlyDrivers := range []bool{true, false} {
+		c := config(t, search.Settings{}, 1, 3, nil)
+		c.Guarantees = history.Guarantees{Durable: true}
+		c.HasOnlyDrivers = hasOnlyDrivers
+		if names := search.New(c).TakeNewTargets(); slices.Contains(names, profile.PromisePrefix+"durable") == hasOnlyDrivers {
+			t.Errorf("with only drivers %v, the targets are %q", hasOnlyDrivers, names)
 		}
 	}
 }

@@ -26,6 +26,8 @@ type service struct {
 	links []profile.Link // without ports
 	table table
 
+	hasFailed bool // a cycle has failed the campaign
+
 	firstTries  map[string]sweepTry // by request: the first operation that causes it
 	soloCallers []*target           // that end a caller while such an operation runs alone
 }

@@ -35,6 +35,7 @@ type sweep struct {
 	races   *races
 	targets []*target // in their order
 	changes int       // how many of the first targets belong to the stages mainChanges and minorChanges
+	opening int       // how many of them are the first outcome of a change
 	cycles  int       // that it has begun
 
 	waited time.Duration           // for the failures of its head start, which no target is charged for
@@ -58,6 +59,7 @@ func (w *sweep) add(r metrics.Record) {
 	for _, try := range tries {
 		if try.stage() == mainChanges && try.outcome.order == 0 {
 			needed += try.duration()
+			w.opening++
 		}
 	}
 	r.Profile.Survey.SweepMS = needed.Milliseconds()
@@ -116,7 +118,7 @@ func (w *sweep) list(seen *profile.Profile) (tries []sweepTry) {
 // The head start ends when the sweep has used that much time on all clusters together, so several clusters reach other faults early.
 // Until that much time has also passed on the clock, the waits that prove a failure do not count, and the targets at changes keep their
 // priority in any case. A chain that fails returns its remaining targets to the table, and other clusters may have spent the head start
-// on reads meanwhile.
+// on reads meanwhile. Once the campaign has failed, no verdict is waiting, so the first outcome of each change keeps its priority too.
 func (w *sweep) prioritize(remaining time.Duration) {
 	headStart := min(w.For/headStartShare, maxHeadStart)
 	hasCycles := w.Cycles == 0 || w.cycles < max(1, w.Cycles/(2*headStartShare))
@@ -131,7 +133,8 @@ func (w *sweep) prioritize(remaining time.Duration) {
 			spent += w.races.spent()
 		}
 		hasEarlyTime := i < w.changes || spent < headStart
-		hasTime := isEarly && hasEarlyTime || spent+w.waited < headStart
+		isOpening := w.hasFailed && i < w.opening && !t.isPostponed
+		hasTime := isEarly && hasEarlyTime || spent+w.waited < headStart || isOpening
 		switch {
 		case isAbsent[t.aim] && t.tries == 0, w.proofs.isProven(t.damage), t.isAtFailure && isWaiting:
 			t.priority = inDepth
@@ -201,7 +204,8 @@ func (w *sweep) untried(name string) *target {
 }
 
 // postpone moves the tries to the end that would mostly repeat the failure of a try, each at the cost of a cluster: the other outcomes at
-// its request. If the same failure has come at another request of its operation, all tries of that operation move.
+// its request. If the same failure has come at another request of its operation, all tries of that operation move. The first outcomes
+// of the changes of other operations move to the front, because one missing transaction fails at each request of its operation.
 //
 // The other outcomes of a new failure also lose their priority, because the campaign fails anyway. Those of a known failure keep it: a
 // second bug at the same request must still end the pass.
@@ -212,9 +216,13 @@ func (w *sweep) postpone(failed *target, r metrics.Record) {
 		w.guilty[f] = cmp.Or(w.guilty[f], failed.aim.request)
 		isOfOperation = isOfOperation || w.guilty[f] != failed.aim.request
 	}
-	for _, t := range w.targets {
-		if t.aim.request == failed.aim.request || isOfOperation && t.aim.operation == failed.aim.operation {
+	for rank, t := range w.targets {
+		switch {
+		case t.aim.request == failed.aim.request || isOfOperation && t.aim.operation == failed.aim.operation:
 			t.leaf().lot += float64(len(w.targets))
+			t.isPostponed = true
+		case rank < w.opening && t.aim.operation != failed.aim.operation:
+			t.leaf().lot -= float64(w.opening)
 		}
 	}
 	failed.hasFailed = failed.hasFailed || !metrics.HasOnlyKnownFailures(r)

@@ -160,6 +160,19 @@ func TestFailedOperationWaitsForTheOthers(t *testing.T) {
 	}
 }
 
+func TestOtherOperationsFollowTheFirstFailure(t *testing.T) {
+	c := shop()
+	c.failsAt = "INSERT INTO orders"
+	r := profile.Request{From: "web", To: "db", Name: "INSERT INTO reviews", Count: 30}
+	c.usual.Requests = append(c.usual.Requests, r)
+	c.survey.Operations = append(c.survey.Operations, profile.Operation{Name: "review", Requests: []profile.CausedRequest{{From: r.From, To: r.To, Name: r.Name, Times: 1}}})
+	tried := strings.Join(c.run(t, shopConfig(t, 1), 4).tried, "\n")
+	before, _, isTried := strings.Cut(tried, r.Name)
+	if !isTried || strings.Contains(before, "UPDATE stock") {
+		t.Errorf("the operation that has failed goes on first:\n%s", tried)
+	}
+}
+
 func TestWaitsForFailuresLeaveTheSweepItsHeadStart(t *testing.T) {
 	c := shop()
 	c.failsAt = "INSERT INTO orders"

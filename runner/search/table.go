@@ -65,8 +65,9 @@ type target struct {
 	pending int       // tries that are booked, and have no record yet
 	hits    int       // tries whose fault had an effect
 
-	isStalled bool // the cycle of a pending try waits for the service to get over it
-	hasFailed bool // a try has failed the campaign
+	isStalled   bool // the cycle of a pending try waits for the service to get over it
+	hasFailed   bool // a try has failed the campaign
+	isPostponed bool // it would mostly repeat the failure of another try
 
 	damage metrics.Signature // in the database, at which its last try has stalled, or which that has left open
 }
