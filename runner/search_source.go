@@ -44,6 +44,7 @@ func newSearchSource(p *Plan, numbers *numbering, limit *timeLimit, isLocal bool
 	settings := *p.Search
 	settings.Elastic = settings.Elastic && isLocal
 	workload, _ := p.Registry.workload(p.Workload) // the planning has found it
+	lacksInvariants := workload.Family == history.Applications && len(p.Service.Operations) > 0 && len(p.Service.Invariants) == 0
 	s := &searchSource{
 		hasOnlyDrivers: workload.Family == history.Drivers,
 		plan:           p, numbers: numbers, limit: limit, isElastic: settings.Elastic, isLocal: isLocal,
@@ -52,7 +53,7 @@ func newSearchSource(p *Plan, numbers *numbering, limit *timeLimit, isLocal bool
 			Settings: settings, Seed: uint64(p.Seed), For: p.For, Cycles: p.Cycles,
 			Nodes: p.Nodes, Quorum: p.Quorum, Roles: p.Service.Roles,
 			Writes: p.Writes, Concurrency: p.Concurrency, IsApplication: workload.Family == history.Applications,
-			IsRestless: p.Rate > 0 || workload.Family == history.Drivers, HasOnlyDrivers: workload.Family == history.Drivers,
+			IsRestless: p.Rate > 0 || workload.Family == history.Drivers, ShowsNoLoss: workload.Family == history.Drivers || lacksInvariants,
 			Guarantees: p.Guarantees, MaxRecovery: p.MaxRecovery, Known: p.Known,
 			Kinds: p.Registry.Faults, Offers: p.Schedules,
 		}),

@@ -98,7 +98,8 @@ func (g *Generator) TestsDurability(c Cycle) bool {
 func addGuaranteeTest(s *service, guarantee string, with setup, write func(*move)) {
 	t := target{setup: with, priority: forVerdict, isOnce: true}
 	t.isAlone = true
-	if guarantee != "" && !s.HasOnlyDrivers { // their writes are unknown, so no verdict can wait for that test
+	isTestable := !s.ShowsNoLoss || with.workload != "" // a verdict waits only for a test that could succeed
+	if guarantee != "" && isTestable {
 		t.name = profile.PromisePrefix + guarantee
 	}
 	t.write = func(m *move) {

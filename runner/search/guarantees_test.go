@@ -53,13 +53,13 @@ func TestSearchOpensWithAPowerCutIfSyncedIsPromised(t *testing.T) {
 	}
 }
 
-func TestDriversOweNoTestOfAGuarantee(t *testing.T) {
-	for _, hasOnlyDrivers := range []bool{true, false} {
+func TestVerdictWaitsForNoTestThatCannotSucceed(t *testing.T) {
+	for _, showsNoLoss := range []bool{true, false} {
 		c := config(t, search.Settings{}, 1, 3, nil)
 		c.Guarantees = history.Guarantees{Durable: true}
-		c.HasOnlyDrivers = hasOnlyDrivers
-		if names := search.New(c).TakeNewTargets(); slices.Contains(names, profile.PromisePrefix+"durable") == hasOnlyDrivers {
-			t.Errorf("with only drivers %v, the targets are %q", hasOnlyDrivers, names)
+		c.ShowsNoLoss = showsNoLoss
+		if names := search.New(c).TakeNewTargets(); slices.Contains(names, profile.PromisePrefix+"durable") == showsNoLoss {
+			t.Errorf("showsNoLoss is %v, and the targets are %q", showsNoLoss, names)
 		}
 	}
 }

@@ -58,16 +58,16 @@ type Config struct {
 	For    time.Duration
 	Cycles int // the highest number of cycles; 0 for no limit
 
-	Nodes, Quorum  int
-	Writes         int // per cycle, unless Heavy
-	Concurrency    int
-	IsRestless     bool // its load has a fixed rate or comes from drivers, so no operation can run alone
-	HasOnlyDrivers bool
-	IsApplication  bool // its invariants read every operation again
-	Roles          history.Roles
-	Guarantees     history.Guarantees
-	MaxRecovery    time.Duration
-	Known          []metrics.KnownFailure
+	Nodes, Quorum int
+	Writes        int // per cycle, unless Heavy
+	Concurrency   int
+	IsRestless    bool // its load has a fixed rate or comes from drivers, so no operation can run alone
+	ShowsNoLoss   bool // nothing reads its acknowledged changes back, so no cycle can test durability
+	IsApplication bool // its invariants read every operation again
+	Roles         history.Roles
+	Guarantees    history.Guarantees
+	MaxRecovery   time.Duration
+	Known         []metrics.KnownFailure
 
 	Kinds  []fault.Kind
 	Offers []schedule.Schedule // those of Offers that the campaign supports; at least one
