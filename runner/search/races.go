@@ -81,6 +81,7 @@ func (all *races) spent() time.Duration {
 func (all *races) prioritize(remaining time.Duration, hasSweepBegun bool) {
 	isRunning := slices.ContainsFunc(slices.Concat(all.first, all.whole), func(t *target) bool { return t.pending > 0 && !t.isStalled })
 	hasCycles := all.Cycles == 0 || all.cycles < all.Cycles/(2*raceShare)
+	isOverdue := all.cycles == 0 && all.For-remaining > all.For/raceShare // a busy host may never get a further cluster
 	mustYield := all.cycles > 0 && all.isVerdictDue(remaining)
 	hasTime := all.spent() < all.For/raceShare && !mustYield
 	for i, t := range all.first {
@@ -89,6 +90,8 @@ func (all *races) prioritize(remaining time.Duration, hasSweepBegun bool) {
 		switch {
 		case isRunning || t.hasOnlyMissed():
 			t.priority = inDepth
+		case hasCycles && hasSweepBegun && isOverdue:
+			t.priority = paired
 		case hasTime && hasCycles && hasSweepBegun:
 			t.priority = all.priorityOfLengthy(paired)
 		default:

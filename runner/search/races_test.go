@@ -90,3 +90,22 @@ func TestGuaranteeIsTestedBeforeTheTimeEnds(t *testing.T) {
 		c.runCycles(t, config, g, next)
 	}
 }
+
+func TestRaceDoesNotWaitForAFurtherClusterForEver(t *testing.T) {
+	order := history.OperationStep{Operation: "order", Number: 1}
+	for remaining, isRace := range map[time.Duration]bool{55 * time.Second: false, 40 * time.Second: true} {
+		c := shop()
+		c.survey.Pairs = []history.Pair{{First: order, Second: order}}
+		config := shopConfig(t, 1)
+		config.Elastic = true
+		config.Kinds = append(config.Kinds, race.Kind())
+		config = withOffers(t, config)
+		g := search.New(config)
+		survey := g.Next(config.For, 1)
+		c.runCycles(t, config, g, survey)
+		c.runCycles(t, config, g, g.Continue(survey[0], remaining, 1))
+		if next := g.Next(remaining, 1)[0].Schedule; strings.Contains(next, "race(") != isRace {
+			t.Errorf("with %v left, the only cluster gets %s", remaining, next)
+		}
+	}
+}
