@@ -45,6 +45,7 @@ func TestGuardedStepsPassTheirRaces(t *testing.T) {
 }
 
 func TestRaceIsReplayedUntilItIsFixed(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	p := invoicesProject(t)
 	s := p.race(1, "none", []string{"step=2,second=cancel,holds=first"})
