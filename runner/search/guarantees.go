@@ -65,6 +65,9 @@ func addGuaranteeTests(s *service) {
 		if s.Guarantees.Durable {
 			guarantee = "durable"
 		}
+		if cut := s.table.byName[profile.PromisePrefix+"synced"]; cut != nil && s.table.price != nil {
+			cut.covers = profile.PromisePrefix + guarantee // a kill shows no loss that the power cut cannot show
+		}
 		addGuaranteeTest(s, guarantee, observed, func(m *move) { m.put(m.aimed(restart.first(), "all"), leadTime+measuringLoad) })
 	}
 	for _, workload := range s.OtherWorkloads {

@@ -63,3 +63,15 @@ func TestVerdictWaitsForNoTestThatCannotSucceed(t *testing.T) {
 		}
 	}
 }
+
+func TestPowerCutOfAnApplicationCountsAsItsTestOfDurable(t *testing.T) {
+	c := shop()
+	config := shopConfig(t, 1)
+	g := search.New(config)
+	for !slices.Contains(c.tried, profile.PromisePrefix+"synced") {
+		c.runCycles(t, config, g, g.Next(config.For, 1))
+	}
+	if !slices.Contains(c.tried, profile.PromisePrefix+"durable") {
+		t.Errorf("after the power cut, the tried targets are %q", c.tried)
+	}
+}

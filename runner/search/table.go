@@ -47,9 +47,10 @@ type setup struct {
 
 // target is a fault at one place during one kind of work, such as a kill at a rename during catch-up.
 type target struct {
-	name  string   // empty if results do not list it
-	kinds []string // of its fault, as in metrics.KindsIn
-	aim   sweepAim // zero unless one operation runs alone
+	name   string   // empty if results do not list it
+	covers string   // the name of another target, for which its try counts too; may be empty
+	kinds  []string // of its fault, as in metrics.KindsIn
+	aim    sweepAim // zero unless one operation runs alone
 	setup
 	write     func(*move) // adds the faults of one try to a move
 	round     sharedRound
@@ -80,6 +81,9 @@ func (t *target) leaf() *branch { return t.path[len(t.path)-1] }
 func (t *target) names() (all []string) {
 	if t.name != "" {
 		all = append(all, t.name)
+	}
+	if t.covers != "" {
+		all = append(all, t.covers)
 	}
 	if t.isSilent {
 		all = append(all, profile.Silence)
