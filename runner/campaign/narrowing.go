@@ -99,8 +99,8 @@ func isAtFaultyRequest(s metrics.Symptom) bool {
 	return s.Interruption != nil && !s.IsUnlinked && !s.Request.IsRace()
 }
 
-// learnFromOthers counts a try as passed if it has another failure. No trial could show more, because that failure ends it. The request
-// would stay open for ever, and keep each other bug of the application from getting its own request. A crash comes with any loss.
+// learnFromOthers counts a try as passed for one signature if it has caused a different failure. That failure would end each trial
+// there, so the request would stay open for ever, and no other bug could get its own request. A crash counts for both kinds of loss.
 func (f *requestFacts) learnFromOthers(r metrics.Record, signature metrics.Signature) {
 	for _, s := range r.Symptoms {
 		var outcomes []string

@@ -66,7 +66,7 @@ func addGuaranteeTests(s *service) {
 			guarantee = "durable"
 		}
 		if cut := s.table.byName[profile.PromisePrefix+"synced"]; cut != nil && s.table.price != nil {
-			cut.covers = profile.PromisePrefix + guarantee // a kill shows no loss that the power cut cannot show
+			cut.covers = profile.PromisePrefix + guarantee // an application's power cut comes first, and tests durable too
 		}
 		addGuaranteeTest(s, guarantee, observed, func(m *move) { m.put(m.aimed(restart.first(), "all"), leadTime+measuringLoad) })
 	}
