@@ -35,7 +35,7 @@ func (c *hangCounter) summarize(s *Summary) {
 	if len(c.afterSilence) == 0 {
 		return
 	}
-	s.AddNote(AdviceNote, "a hang followed a silent connection: check that each client has a timeout or a short TCP keep-alive")
+	s.AddNote(AdviceNote, "a hang followed a silent connection: check that each client has a timeout, or TCP keep-alive and TCP_USER_TIMEOUT")
 	for _, signature := range slices.Sorted(maps.Keys(c.afterSilence)) {
 		if cycle, exists := c.firstOther[signature]; exists {
 			s.AddNote(AdviceNote, fmt.Sprintf("a hang followed other faults in cycle %d, and may have another cause", cycle))

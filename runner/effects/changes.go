@@ -29,6 +29,8 @@ const (
 	amountLowered measure = "amount lowered"
 	// amountAdded is the sum in new rows.
 	amountAdded measure = "amount added"
+	// numberCopied is 1 if a number in an older row has become one that a new row has.
+	numberCopied measure = "number copied"
 	// valuesRepeated counts the new values of a column that another changed row has got too. Only races compare it.
 	valuesRepeated measure = "values repeated"
 )
@@ -90,11 +92,12 @@ func changesWithRepeats(before, after *sqlstate.Sample) changes {
 
 func measureChanges(before, after *sqlstate.Sample, hasValue map[quantity]bool) changes {
 	all := changes{}
+	numbers := newNumbers{ofNewRows: map[sqlstate.Cell]bool{}, ofOlderRows: map[quantity][]sqlstate.Cell{}}
 	for name, now := range after.Tables {
 		if before.Tables[name] == nil {
 			continue
 		}
-		t := tableChanges{changes: all, name: name, noValues: noValues(), hasValue: hasValue}
+		t := tableChanges{changes: all, name: name, noValues: noValues(), hasValue: hasValue, numbers: numbers}
 		t.then, t.now = now.Since(before.Tables[name])
 		switch {
 		case t.now == nil:
@@ -104,6 +107,7 @@ func measureChanges(before, after *sqlstate.Sample, hasValue map[quantity]bool) 
 			t.addTotals()
 		}
 	}
+	numbers.addCopies(all)
 	maps.DeleteFunc(all, func(_ quantity, n float64) bool { return isNear(n, 0) })
 	return all
 }
@@ -119,6 +123,7 @@ type tableChanges struct {
 	then, now *sqlstate.SampledTable // without the rows that have stayed the same
 	noValues  []sqlstate.Cell
 	hasValue  map[quantity]bool // nil unless repeated values are counted
+	numbers   newNumbers
 }
 
 func (t tableChanges) add(column string, m measure, n float64) {
@@ -150,6 +155,7 @@ func (t tableChanges) addTotals() {
 			older[cell]--
 			if older[cell] < 0 {
 				t.addValue(c, cell)
+				t.numbers.add(t.name, c, cell, t.now.Rows > t.then.Rows)
 			}
 		}
 	}
@@ -175,6 +181,7 @@ func (t tableChanges) addByKey() {
 func (t tableChanges) addInsert(row int) {
 	t.add("", rowsAdded, 1)
 	for i, c := range t.now.Columns {
+		t.numbers.add(t.name, c, c.Cells[row], true)
 		if c.IsKey || slices.Contains(t.noValues, c.Cells[row]) {
 			continue
 		}
@@ -197,6 +204,7 @@ func (t tableChanges) addUpdate(before, row int) {
 			t.add(c.Name, cellsFilled, 1)
 		}
 		t.addValue(*c, c.Cells[row])
+		t.numbers.add(t.name, *c, c.Cells[row], false)
 		if !c.IsTime { // it may stay the same within a second
 			t.changes[quantity{Table: t.name, Column: c.Name, Measure: columnChanged}] = 1
 		}

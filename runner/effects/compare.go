@@ -25,7 +25,7 @@ type comparison struct {
 // effect returns the state of each change that the subject should have made. For one that has failed, those are the changes of its
 // last step. Changes that do not matter only count if all others are in order.
 func (c comparison) effect(found changes) history.Effect {
-	return c.withDamage(c.wholeEffect(found))
+	return c.withDamage(c.withSkippedIDs(c.wholeEffect(found), found))
 }
 
 func (c comparison) withDamage(e history.Effect) history.Effect {
@@ -42,7 +42,7 @@ func (c comparison) wholeEffect(found changes) history.Effect {
 	upserted := c.upsertedTables(b, found)
 	for _, q := range sortedQuantities(b.Terms) {
 		own, isKnown := c.withoutOthers(q, found[q])
-		if !isKnown || c.isLeftOut(c.subject.ID, q.place()) || slices.Contains(upserted, q.Table) {
+		if !isKnown || q.Measure == numberCopied || c.isLeftOut(c.subject.ID, q.place()) || slices.Contains(upserted, q.Table) {
 			continue
 		}
 		part := history.Part{Place: q.place(), State: c.state(b, q, own)}
@@ -301,7 +301,7 @@ func (c comparison) effectBeside(failed comparison, found changes) history.Effec
 		before, isStartKnown := b.expected(q, failed.subject, failed.subject.steps-1)
 		whole, isEndKnown := b.expected(q, failed.subject, failed.subject.steps)
 		switch {
-		case q.Measure == columnChanged:
+		case q.Measure == columnChanged, q.Measure == numberCopied:
 			rest[q] = found[q]
 		case isStartKnown && isEndKnown:
 			rest[q] = found[q] - (whole - before)

@@ -133,7 +133,9 @@ func (o *Observer) awaitBaselines(ctx context.Context, before *sqlstate.Sample, 
 		return control{}, err
 	}
 	o.settleAt(w.last)
-	return controlOf(all, changesBetween(before, w.last)), nil
+	found := changesBetween(before, w.last)
+	o.noteWork(found)
+	return controlOf(all, found), nil
 }
 
 func controlOf(all []comparison, found changes) control {
@@ -154,13 +156,16 @@ func controlOf(all []comparison, found changes) control {
 	return result
 }
 
-// applyControls leaves out what has varied. If no control has got its work, the fault has stopped the workers instead.
+// applyControls leaves out what has varied. If no control has got its work, the fault has stopped the workers instead, unless they
+// have never done that work on this cluster. A service may begin it only after it has built an index, for example.
 //
 // A control that has repeated the random values may also do nothing at all, because one of them is a key for idempotency. That
 // looks like an operation that sometimes has nothing to do, so it is left out too.
 func (o *Observer) applyControls(controls []control) {
 	valid := slices.DeleteFunc(controls, func(c control) bool { return !c.isValid })
-	if len(valid) > 1 && !slices.ContainsFunc(valid, func(c control) bool { return !c.lacksWork }) {
+	isWorking := func(l history.LeftOut) bool { return o.working[l.Table] }
+	showsNoStop := func(c control) bool { return !c.lacksWork || !slices.ContainsFunc(c.differing, isWorking) }
+	if len(valid) > 1 && !slices.ContainsFunc(valid, showsNoStop) {
 		o.IsSpent = true
 		return
 	}

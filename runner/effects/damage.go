@@ -57,8 +57,9 @@ func (b *baseline) weigh(q quantity, r readers) weight {
 	isReadBack := func(other sqlstate.Object) bool {
 		return slices.Contains(r.OfReads, other.SourceName()) && !bookkeepingTable.MatchString(sqlstate.SnakeCase(other.Table))
 	}
+	isCursor := idColumn.MatchString(column) && b.followsIDs(q.Table, q.Column) // it catches up with the next row
 	switch {
-	case isBookkeeping, bookkeepingColumn.MatchString(column), versionColumn.MatchString(column), mayBeLog && logTable.MatchString(name):
+	case isBookkeeping, isCursor, bookkeepingColumn.MatchString(column), versionColumn.MatchString(column), mayBeLog && logTable.MatchString(name):
 		return incidental
 	case mayBeLog && b.changesOther(q.Table, isReadBack) && !b.hasAmount(q.Table, amountAdded):
 		return unread

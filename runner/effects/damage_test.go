@@ -156,6 +156,22 @@ func countIn(table string, step int) script {
 	}
 }
 
+// pointsAtLastOrder stores the number of its order in an older row. Under the fault, that row gets one more, and the order may too.
+func pointsAtLastOrder(skipsNumber bool) script {
+	return func(s *shop, r request) int {
+		number := s.tables["accounts"]["only"] + 1
+		s.raise(1)
+		if r.isHit {
+			s.raise(1)
+		}
+		if r.isHit && skipsNumber {
+			number++
+		}
+		s.put("orders", r.key, number)
+		return 200
+	}
+}
+
 func TestDamageIsToldFromHarmlessDifferences(t *testing.T) {
 	const listed = "listed"
 	for name, c := range map[string]struct {
@@ -170,6 +186,8 @@ func TestDamageIsToldFromHarmlessDifferences(t *testing.T) {
 		"a random amount":                {script: randomBonus()},
 		"a payment event twice":          {script: depositWith("payment_events", 2, false), want: "[payment_events]"},
 		"a stock in sessions":            {script: countIn("sessions", -1), want: "[sessions.amount]"},
+		"a position skips an id":         {script: pointsAtLastOrder(true)},
+		"a counter passes the ids":       {script: pointsAtLastOrder(false), want: "[accounts.amount]"},
 		"a rate limit counts twice":      {script: countIn("rate_limits", 1), want: listed},
 		"a job is lost":                  {script: order(time.Hour), want: "[payments]"},
 		"a log twice":                    {script: depositWith("log", 2, true), want: listed},

@@ -70,6 +70,8 @@ type Cluster struct {
 	// isWarm is set once each operation has run on the cluster. A first run may create rows that all later ones only use, such as an
 	// account for fees. First runs are therefore neither learned nor compared.
 	isWarm bool
+	// working has the tables that undisturbed operations have changed on the cluster. It is nil until its first observed round.
+	working map[string]bool
 	// disturbed is the end of the last fault that the observer did not follow. The workers may still be repairing its damage.
 	disturbed time.Time
 	// owed has the tables in which the workers may still repair an earlier difference.
@@ -78,6 +80,15 @@ type Cluster struct {
 
 // Disturb records a fault that was not observed. Its work may arrive during a later round.
 func (c *Cluster) Disturb() { c.disturbed = time.Now() }
+
+func (c *Cluster) noteWork(found changes) {
+	if c.working == nil {
+		c.working = map[string]bool{}
+	}
+	for q := range found {
+		c.working[q.Table.Table] = true
+	}
+}
 
 // Observer observes the rounds of one cycle. While one of its methods runs, no other client may send an operation.
 type Observer struct {

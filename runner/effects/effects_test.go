@@ -191,6 +191,66 @@ func TestHeartbeatIsLeftOut(t *testing.T) {
 	})
 }
 
+func TestWorkerMustHaveWorkedToBeStopped(t *testing.T) {
+	for name, c := range map[string]struct {
+		lastJob int // on the second cluster
+		want    string
+	}{
+		"it stops at the fault": {lastJob: 0, want: "acknowledged, but incomplete: payments"},
+		"it has not begun":      {lastJob: -1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				clusters := 0
+				result := observe(t, func() *shop {
+					clusters++
+					isSurveyed := clusters < 3
+					return newShop(func(s *shop, r request) int {
+						s.put("orders", r.key, 0)
+						if isSurveyed || r.number <= c.lastJob {
+							s.later(200*time.Millisecond, func() { s.put("payments", r.key, 0) })
+						}
+						return 200
+					})
+				}, nil)
+				if got := describe(result); got != c.want {
+					t.Errorf("got %q, want %q", got, c.want)
+				}
+			})
+		})
+	}
+}
+
+// Each message links to those that no other one follows. There are two of them after two messages at once.
+func TestRunAfterOverlappingOnesIsNotCompared(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ends := 1
+		s := newShop(func(s *shop, r request) int {
+			s.put("orders", r.key, 0)
+			for link := range ends {
+				s.put("addresses", fmt.Sprint(r.key, link), 0)
+			}
+			ends = 1
+			return 200
+		})
+		o := &effects.Observer{Service: s, Config: patientConfig(), Knowledge: &effects.Knowledge{}, Cluster: &effects.Cluster{}}
+		o.Learn(t.Context())
+		for range 2 {
+			round := o.Begin(t.Context(), "op")
+			s.Send(t.Context(), "op")
+			round.End(t.Context(), "window")
+
+			first := s.Send(t.Context(), "op")
+			s.operations[s.Send(t.Context(), "op").Index].Invoked = first.Invoked
+			ends = 2
+			o.Pause()
+		}
+		if result := o.Result(); result.Compared != 2 || len(result.Effects) > 0 || len(result.LeftOut) > 0 {
+			t.Errorf("got %+v", result)
+		}
+	})
+}
+
 func TestDamageAtTheEndOfASearchIsUnproven(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		result := observeFor(t, 3*time.Second, func() *shop { return newShop(signUp(true)) }, nil)
@@ -198,6 +258,15 @@ func TestDamageAtTheEndOfASearchIsUnproven(t *testing.T) {
 			t.Errorf("got %+v", result)
 		}
 	})
+}
+
+func patientConfig() effects.Config {
+	return effects.Config{
+		Operations: []string{"op"}, Patience: 10 * time.Second,
+		IsOver:     func() bool { return false },
+		LeavesOpen: func(history.Effect) bool { return false },
+		BeginProof: func(history.Effect) func() { return func() {} },
+	}
 }
 
 // observe learns on one shop and compares on a new one, as the clusters of a search do.
@@ -210,10 +279,9 @@ func observe(t *testing.T, start func() *shop, except []string) *history.Databas
 func observeFor(t *testing.T, rest time.Duration, start func() *shop, except []string) *history.Database {
 	t.Helper()
 	var hit time.Time
-	config := effects.Config{Operations: []string{"op"}, Patience: 10 * time.Second, Except: except}
+	config := patientConfig()
+	config.Except = except
 	config.IsOver = func() bool { return !hit.IsZero() && time.Since(hit) > rest }
-	config.LeavesOpen = func(history.Effect) bool { return false }
-	config.BeginProof = func(history.Effect) func() { return func() {} }
 	if start().reads != nil {
 		config.Reads = []string{"read"}
 	}

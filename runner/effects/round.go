@@ -39,15 +39,50 @@ func (o *Observer) Begin(ctx context.Context, operation string) *Round {
 		o.giveUp()
 		return nil
 	}
-	if !o.isWarm {
-		o.sendAll(ctx)
-	}
-	before, err := o.awaitEarlierWork(ctx)
+	before, err := o.warmUp(ctx)
 	if err != nil {
 		o.giveUp()
 		return nil
 	}
 	return &Round{Observer: o, before: before, began: o.Elapsed()}
+}
+
+// warmUp returns a sample after which an operation should keep its baseline.
+//
+// A first run may not, and neither may the first one after operations that have overlapped. Suppose that two messages at once both
+// follow the same older one. The next message then joins the two branches, and stores two links in place of one.
+func (o *Observer) warmUp(ctx context.Context) (*sqlstate.Sample, error) {
+	if o.working != nil {
+		if ended, _ := o.Ended(o.settledAt); haveOverlapped(ended) {
+			o.sendAll(ctx)
+		}
+		return o.awaitEarlierWork(ctx)
+	}
+	cold, err := o.read(ctx)
+	if err != nil {
+		return nil, err
+	}
+	o.sendAll(ctx)
+	warm, err := o.awaitEarlierWork(ctx)
+	if err == nil {
+		o.noteWork(changesBetween(cold, warm))
+	}
+	return warm, err
+}
+
+// haveOverlapped takes operations in the order of their ends.
+func haveOverlapped(ended []history.Operation) bool {
+	var lastEnd time.Duration
+	for _, op := range ended {
+		if op.Kind == history.Read {
+			continue
+		}
+		if op.Invoked < lastEnd {
+			return true
+		}
+		lastEnd = op.Returned
+	}
+	return false
 }
 
 // Context returns the context for the operations of the round, which can then be retried.

@@ -185,7 +185,7 @@ func hasOtherKindOfRow(rows quantity, found, expected changes) bool {
 func stateInRace(q quantity, found, usual float64) history.PartState {
 	column := sqlstate.SnakeCase(q.Column)
 	switch {
-	case isNear(found, usual), q.Measure.isAmount() && idColumn.MatchString(column), sqlstate.CountsAttempts(column):
+	case isNear(found, usual), q.Measure == numberCopied, q.Measure.isAmount() && idColumn.MatchString(column), sqlstate.CountsAttempts(column):
 		return ""
 	case q.Measure == cellsSet && usual == 0: // a text that no serial run has may be new in each run
 		return ""

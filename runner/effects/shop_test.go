@@ -137,8 +137,8 @@ func (s *shop) Retry(_ context.Context, failed history.Operation) history.Operat
 func (s *shop) perform(r request) history.Operation {
 	r.isHit = s.hitsNext
 	s.hitsNext = false
+	op := history.Operation{Index: len(s.operations), ID: "op", Key: r.key, Invoked: s.Elapsed()}
 	time.Sleep(time.Millisecond) // on the fake clock, so that operations end at different times
-	op := history.Operation{Index: len(s.operations), ID: "op", Key: r.key}
 	s.steps = 1
 	op.Code = s.script(s, r)
 	op.Data = fmt.Sprintf(`{"body": {"amount": %d}, "steps": [%s{}]}`, r.amount, strings.Repeat("{}, ", s.steps-1))

@@ -19,7 +19,16 @@ roles:
         bcrypt_rounds: 4
         rc_message: {per_second: 10000, burst_count: 10000}
         listeners: [{port: {{.Port}}, bind_addresses: [0.0.0.0], type: http, resources: [{names: [client]}]}]
-        database: {name: psycopg2, args: {user: postgres, dbname: postgres, host: {{.Roles.db.Host}}, keepalives_idle: 10, keepalives_interval: 10, keepalives_count: 3}}
+        database:
+          name: psycopg2
+          args:
+            user: postgres
+            dbname: postgres
+            host: {{.Roles.db.Host}}
+            keepalives_idle: 10
+            keepalives_interval: 10
+            keepalives_count: 3
+            tcp_user_timeout: 40000 # keep-alive does not probe a connection whose query is not acknowledged
     setup:
       - {request: POST /_matrix/client/v3/register, body: '{"username": "a", "password": "test-password", "auth": {"type": "m.login.dummy"}}', save: {token: .access_token}}
       - {request: POST /_matrix/client/v3/createRoom, body: "{}", save: {room: .room_id}}
