@@ -97,23 +97,23 @@ func (d *databaseObserver) configOf(app application.Server) effects.Config {
 			config.Retried = append(config.Retried, o.Name)
 		}
 	}
-	config.HasWorkers = d.hasWorkers(d.sampler.Servers)
+	config.HasWorkers = len(d.workers(d.sampler.Servers)) > 0
 	invariants := d.invariants()
 	config.HasInvariants = len(invariants) > 0
 	config.AwaitsWork = slices.ContainsFunc(invariants, holdsEventually)
 	return config
 }
 
-// hasWorkers reports whether a role may do work after a response.
-func (d *databaseObserver) hasWorkers(databases []sqlstate.Server) bool {
+// workers returns the nodes that may do work after a response.
+func (d *databaseObserver) workers(databases []sqlstate.Server) (nodes []int) {
 	for node := range d.plan.Settings.Nodes {
 		role := d.plan.System.Roles.Of(node)
 		isDatabase := slices.ContainsFunc(databases, func(s sqlstate.Server) bool { return s.Node == node })
 		if !role.Serves && role.IsTested() && !isDatabase {
-			return true
+			nodes = append(nodes, node)
 		}
 	}
-	return false
+	return nodes
 }
 
 func (d *databaseObserver) invariants() []history.Invariant {

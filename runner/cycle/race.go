@@ -162,9 +162,22 @@ func (r *raceRound) WaiveBroken(ctx context.Context) {
 
 // linger lets a worker do what no invariant waits for, such as a second mail.
 func (r *raceRound) linger(ctx context.Context) {
-	if r.database.hasWorkers(r.database.sampler.Servers) && len(r.database.invariants()) > 0 {
+	if len(r.database.invariants()) > 0 && r.showsWorker() {
 		wait.Sleep(ctx, timerTime)
 	}
+}
+
+// showsWorker reports whether a role works after a response. One that has only ever answered does not, unless an invariant waits for it.
+func (r *raceRound) showsWorker() bool {
+	workers := r.database.workers(r.database.sampler.Servers)
+	links := map[proxy.Link]bool{}
+	for _, from := range workers {
+		for to := range r.plan.Settings.Nodes {
+			links[proxy.Link{From: from, To: to}] = true
+		}
+	}
+	isAwaited := len(workers) > 0 && slices.ContainsFunc(r.database.invariants(), holdsEventually)
+	return isAwaited || r.requests.proxy.Messages(links) > 0
 }
 
 // IsUndamaged implements race.Service.

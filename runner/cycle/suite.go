@@ -77,7 +77,7 @@ func (s *suiteStage) configure() (suite.Config, error) {
 	app, _ := s.plan.Server.(describedApplication) // only a description has drivers
 	servers := s.database.serversOf(app)
 	config.SQLNodes = each.Map(servers, func(server sqlstate.Server) int { return server.Node })
-	config.HasWorkers = s.database.hasWorkers(servers)
+	config.HasWorkers = len(s.database.workers(servers)) > 0
 	if isCompared, _, except := app.AllOrNothing(); isCompared {
 		s.sampler = sqlstate.Sampler{Servers: servers, Except: except, Catalog: &sqlstate.Catalog{}}
 	}
