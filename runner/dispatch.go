@@ -63,7 +63,11 @@ func (r *run) execute(ctx context.Context) error {
 			check(r.fill(ctx))
 		case d := <-r.events:
 			room.observe(d, r.running)
+			before := r.running
 			check(r.receive(ctx, d))
+			if r.running < before && ticks != nil && room.admitsSuccessor(r.running) {
+				r.launchNext(ctx, r.queue())
+			}
 		}
 	}
 	r.cancel()

@@ -28,6 +28,8 @@ type headroom struct {
 	busy float64 // seconds of all processors until then
 	load float64 // busy processors, as a moving average
 
+	lacksMemory bool
+
 	starts  map[*try]int  // how often each try has begun its current cycle
 	perCore int           // the most clusters, apart from those in solo; 0 for maxClustersPerCore
 	solo    map[*try]bool // the tries in whose current cycle one operation runs at a time
@@ -86,7 +88,8 @@ func (h *headroom) admits(running int) bool {
 		return false
 	}
 	t, processors := times[0], runtime.GOMAXPROCS(0) // it knows the limit of a container
-	return h.update(time.Now(), t.User+t.Nice+t.System+t.Irq+t.Softirq+t.Steal, running, processors) && memory.UsedPercent < 100*maxMemoryShare
+	h.lacksMemory = memory.UsedPercent >= 100*maxMemoryShare
+	return h.update(time.Now(), t.User+t.Nice+t.System+t.Irq+t.Softirq+t.Steal, running, processors)
 }
 
 func (h *headroom) update(now time.Time, busy float64, running, processors int) bool {
@@ -96,6 +99,15 @@ func (h *headroom) update(now time.Time, busy float64, running, processors int) 
 	}
 	current := (busy - before.busy) / now.Sub(before.at).Seconds()
 	h.load = max(current, (h.load+current)/2)
+	return h.hasRoom(running, processors)
+}
+
+// admitsSuccessor is for the end of a try. If each new one had to wait for an idleInterval, short cycles would leave the host idle.
+func (h *headroom) admitsSuccessor(running int) bool {
+	return h.hasRoom(running, runtime.GOMAXPROCS(0))
+}
+
+func (h *headroom) hasRoom(running, processors int) bool {
 	if h.awaitsStarts && running-len(h.hasStarted) >= max(1, processors/2) {
 		return false
 	}
@@ -103,5 +115,5 @@ func (h *headroom) update(now time.Time, busy float64, running, processors int) 
 	if h.awaitsControl {
 		most++
 	}
-	return running < cmp.Or(h.ceiling, most) && h.load < maxBusyShare*float64(processors)
+	return running < cmp.Or(h.ceiling, most) && h.load < maxBusyShare*float64(processors) && !h.lacksMemory
 }

@@ -24,6 +24,17 @@ func TestHeadroom(t *testing.T) {
 	}
 }
 
+func TestSuccessorNeedsRoomAtTheLastMeasurement(t *testing.T) {
+	for i, c := range []struct {
+		headroom
+		want bool
+	}{{headroom{}, true}, {headroom{load: 1000}, false}, {headroom{lacksMemory: true}, false}} {
+		if got := c.admitsSuccessor(1); got != c.want {
+			t.Errorf("case %d: admitted: %v", i, got)
+		}
+	}
+}
+
 func TestRepeatedCycleRunsBesideFewerClusters(t *testing.T) {
 	h := newHeadroom()
 	h.at = time.Now()
