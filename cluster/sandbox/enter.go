@@ -46,6 +46,8 @@ func Enter() error {
 	}
 	// Faults filter packets at the nodes, so the bridge need not. The file is per network namespace, and missing without br_netfilter.
 	_ = os.WriteFile("/proc/sys/net/bridge/bridge-nf-call-iptables", []byte("0"), 0)
+	// Each node gets a small table of TCP sockets. Listing its sockets would otherwise walk through the large one of the host.
+	_ = setSysctl("ipv4/tcp_child_ehash_entries", "16384")
 	if err := setLoopbackUp(); err != nil {
 		return explainStep(setUpNetwork, err, readSysctl)
 	}
