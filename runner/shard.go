@@ -104,6 +104,9 @@ func (s Shard) tryOf(number int) cycle.Try {
 	planned.Workload = cmp.Or(s.LossWorkload, planned.Workload)
 	t := s.plan.tryOf(planned)
 	t.IsFirst = number == s.Campaign.First
+	if s.Purpose == "" && s.Generated == nil && s.Campaign.For == 0 {
+		t.Following = s.Campaign.Cycles - 1
+	}
 	if s.Purpose == "" && s.plan.Place.IsDisposable() { // the schedule of a failure has its fit
 		t.Fitting = s.Campaign.Fitting
 	}

@@ -89,6 +89,8 @@ type Try struct {
 
 	// IsFirst marks the first cycle of a schedule. Its liveness check takes the largest sample, which costs seconds on a slow service.
 	IsFirst bool
+	// Following counts the cycles that are sure to repeat the schedule after the first.
+	Following int
 	// Observes says which profile of the service the cycle records.
 	Observes profile.Subject
 	// Fitting has the settings that a survey may change. If Series.Fit is nil, a cycle outside a search runs its own survey.

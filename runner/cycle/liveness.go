@@ -87,6 +87,7 @@ func (l *livenessChecker) config(namespace string) liveness.Config {
 		IsPaced:      s.Rate > 0,
 		IsSurvey:     l.plan.Observes == profile.Operations && s.Rate == 0,
 		IsThorough:   l.plan.IsFirst && !l.plan.hasBursts() && s.Rate == 0,
+		LaterChecks:  l.plan.Following,
 		Elapsed:      l.rec.elapsed,
 		Owing:        l.duty.owing,
 		Survivors:    l.duty.survivors,

@@ -39,6 +39,8 @@ type Config struct {
 	IsSurvey bool          // no checks run during the load, which would disturb its measurements
 	// IsThorough makes a sample without a suspicion as large as one with it.
 	IsThorough bool
+	// LaterChecks make such a sample smaller. Each repeats the operations after the same fault, and any failure there is a suspicion.
+	LaterChecks int
 
 	Elapsed func() time.Duration
 	// Owing returns the nodes that owe service now. Survivors returns those that would without the active faults.

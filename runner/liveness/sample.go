@@ -67,7 +67,7 @@ func (c *check) cleanSize(s *sample, tasks []task) float64 {
 		size = max(size, keysPerShard*len(c.config.Nodes)/len(c.baseline.debtors(s.step, c.period.owing)))
 	}
 	if c.config.IsThorough {
-		return max(float64(size), s.doubt.full)
+		return max(float64(size), s.doubt.full-float64(c.config.LaterChecks))
 	}
 	return float64(size)
 }

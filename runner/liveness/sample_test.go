@@ -72,3 +72,19 @@ func TestUsualRefusalExcusesNoOtherOne(t *testing.T) {
 		}
 	})
 }
+
+func TestLaterChecksTakeOverAPartOfTheSample(t *testing.T) {
+	ordersWith := func(later int) (n int) {
+		synctest.Test(t, func(t *testing.T) {
+			s := newService(func(call) int { return 200 })
+			s.isThorough, s.later = true, later
+			s.checkAfterFault(t.Context())
+			n = s.counts["order"]
+		})
+		return n
+	}
+	alone, few, many := ordersWith(0), ordersWith(10), ordersWith(1000)
+	if alone <= few || few <= many || many < minCleanSize {
+		t.Errorf("got %d, %d and %d orders", alone, few, many)
+	}
+}

@@ -39,6 +39,7 @@ type service struct {
 	began      time.Time
 	hasUsers   bool
 	isThorough bool
+	later      int // checks after the same fault
 
 	mu      sync.Mutex
 	counts  map[string]int
@@ -116,7 +117,7 @@ func (s *service) config() Config {
 	return Config{
 		Clients:  clients.Direct{Load: clients.New(clients.Config{Workload: workload, Clients: 1, Nodes: nodes, Elapsed: s.elapsed})},
 		Workload: workload, Nodes: nodes, Serving: both(), Known: Known{},
-		Limit: testLimit, IsJudged: true, IsThorough: s.isThorough, Interval: 50 * time.Millisecond,
+		Limit: testLimit, IsJudged: true, IsThorough: s.isThorough, LaterChecks: s.later, Interval: 50 * time.Millisecond,
 		Elapsed: s.elapsed, Owing: both, Survivors: both,
 		TakesSample:  func() bool { return true },
 		Record:       func(c history.LivenessCheck) { s.checks = append(s.checks, c) },
