@@ -28,7 +28,8 @@ roles:
             keepalives_idle: 10
             keepalives_interval: 10
             keepalives_count: 3
-            tcp_user_timeout: 40000 # keep-alive does not probe a connection whose query is not acknowledged
+            # Keep-alive does not probe a connection whose query is not acknowledged. A retry may wait for a second such connection.
+            tcp_user_timeout: 20000
     setup:
       - {request: POST /_matrix/client/v3/register, body: '{"username": "a", "password": "test-password", "auth": {"type": "m.login.dummy"}}', save: {token: .access_token}}
       - {request: POST /_matrix/client/v3/createRoom, body: "{}", save: {room: .room_id}}
