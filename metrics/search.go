@@ -184,7 +184,7 @@ func (s *SearchSummary) Describe() []string {
 			lines = append(lines, s.Targets.String())
 		}
 		lines = append(lines, s.Targets.Gaps...)
-		if untried := s.Targets.DescribeLongFaults(); untried != "" {
+		if untried := s.Targets.DescribeUntried(); untried != "" {
 			lines = append(lines, untried)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/profile"
 )
 
@@ -26,8 +27,8 @@ func applySurvey(s *Summary, survey *profile.Survey, took time.Duration) {
 	s.Reasons = append(s.Reasons, fmt.Sprintf("no finished cycle has hit a request between roles: the search needs --for %v or more", needed))
 }
 
-// DescribeLongFaults names those hangs of dependencies and silent connections that the search has not tried, or returns "".
-func (s *TargetSummary) DescribeLongFaults() string {
+// DescribeUntried names those hangs of dependencies, silent connections and races that the search has not tried, or returns "".
+func (s *TargetSummary) DescribeUntried() string {
 	if s == nil {
 		return ""
 	}
@@ -38,6 +39,8 @@ func (s *TargetSummary) DescribeLongFaults() string {
 			untried = append(untried, name)
 		case strings.HasPrefix(hang, profile.HangPrefix):
 			untried = append(untried, "a "+hang)
+		case strings.HasPrefix(name, profile.RacePrefix):
+			untried = each.AppendNew(untried, "more races")
 		}
 	}
 	if len(untried) == 0 {

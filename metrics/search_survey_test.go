@@ -36,8 +36,8 @@ func TestSearchThatHitNoRequestIsInconclusive(t *testing.T) {
 }
 
 func TestUntriedLongFaultsAreNamed(t *testing.T) {
-	targets := &metrics.TargetSummary{Untried: []string{profile.Silence, profile.HangPrefix + "db: pause", "db: kill"}}
-	if got := targets.DescribeLongFaults(); got != "a longer search tries a silent connection, a hang of db" {
+	targets := &metrics.TargetSummary{Untried: []string{profile.Silence, profile.HangPrefix + "db: pause", "db: kill", profile.RacePrefix + "a", profile.RacePrefix + "b"}}
+	if got := targets.DescribeUntried(); got != "a longer search tries a silent connection, a hang of db, more races" {
 		t.Errorf("got %q", got)
 	}
 }

@@ -217,7 +217,7 @@ func (r result) searched() (tested, missed []string) {
 	}
 	var requests string
 	if targets := r.Search.Targets; targets != nil {
-		missed = slices.Concat(targets.Gaps, []string{targets.DescribeLongFaults()}, missed)
+		missed = slices.Concat(targets.Gaps, []string{targets.DescribeUntried()}, missed)
 		if targets.Requests > 0 {
 			requests = fmt.Sprintf("they hit %d of %d different queries and calls between the roles", targets.RequestsTried, targets.Requests)
 		}

@@ -118,6 +118,9 @@ const RequestPrefix = "request "
 // HangPrefix begins the name of a target at which one dependency hangs. Its role follows, and then ": " and a kind of fault.
 const HangPrefix = "hang of "
 
+// RacePrefix begins the name of a target at a pair of operations.
+const RacePrefix = "race of "
+
 // Silence is the target that any fault reaches which ends a connection without telling the caller.
 const Silence = "a silent connection"
 

@@ -58,7 +58,7 @@ func (all *races) addTarget(with *tactic, survey *profile.Survey, plan race.Plan
 		m.putAlone(plan.First.Operation, m.with(f, plan.Params()))
 		m.expected = expected
 	})
-	t.name = fmt.Sprintf("race of %s, step %d, with %s, step %d, after %d shared steps: %s holds",
+	t.name = profile.RacePrefix + fmt.Sprintf("%s, step %d, with %s, step %d, after %d shared steps: %s holds",
 		plan.First.Operation, plan.First.Number, plan.DescribeSecond(), plan.Second.Number, plan.Shared, plan.Holds)
 	t.setup = setup{workload: all.generalWorkload(), isSolo: true, isRace: true}
 	// A step that is sent twice may reach a provider twice, for which a later fault would get the blame.
