@@ -55,6 +55,8 @@ type DatabaseDifference struct {
 	Hits  []Interruption `json:"hits"`
 	Times int            `json:"times"`
 	Cycle int            `json:"cycle"` // the first one
+
+	HasLasted bool `json:"lasted,omitempty"` // it is unproven, but has outlasted the wait for a repair
 }
 
 // NewDatabaseDifference describes an effect of a history that has a kind.
@@ -193,6 +195,7 @@ func databaseComparisonOf(h *history.History, cycle int) *DatabaseComparison {
 	for _, e := range d.Unproven {
 		difference := NewDatabaseDifference(h, e)
 		difference.Cycle = cycle
+		difference.HasLasted = e.Ended > 0
 		c.Unproven = append(c.Unproven, difference)
 	}
 	for _, stored := range d.Effects {
@@ -262,11 +265,12 @@ func (c *databaseCounter) summarize(s *Summary) {
 	}
 	shouldHaveCompared := s.Search != nil || sum.Problem != ""
 	unproven := slices.IndexFunc(sum.Unproven, func(d DatabaseDifference) bool {
-		return !slices.ContainsFunc(s.Known, func(k KnownSummary) bool { return k.Names(d.symptom()) })
+		mayBeRepaired := sum.HasRepaired && !d.HasLasted
+		return !mayBeRepaired && !slices.ContainsFunc(s.Known, func(k KnownSummary) bool { return k.Names(d.symptom()) })
 	})
 	switch {
 	case s.Verdict != Pass:
-	case unproven >= 0 && !sum.HasRepaired: // a service that repairs damage may have a repair in progress
+	case unproven >= 0:
 		s.Verdict = Inconclusive
 		s.Reasons = append(s.Reasons, fmt.Sprintf("the time ended while the database had damage (%s): raise --for", sum.Unproven[unproven].symptom().Signature))
 	case sum.IsGuaranteed && sum.Compared == 0 && shouldHaveCompared:

@@ -252,12 +252,38 @@ func TestRunAfterOverlappingOnesIsNotCompared(t *testing.T) {
 }
 
 func TestDamageAtTheEndOfASearchIsUnproven(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		result := observeFor(t, 3*time.Second, func() *shop { return newShop(signUp(true)) }, nil)
-		if len(result.Effects) > 0 || len(result.Unproven) != 1 || result.Unproven[0].Kind() != history.HalfDone {
-			t.Errorf("got %+v", result)
+	stopsItsWorker := func() script {
+		isStopped := false
+		return func(s *shop, r request) int {
+			s.put("orders", r.key, 0)
+			if isStopped = isStopped || r.isHit; !isStopped {
+				s.later(200*time.Millisecond, func() { s.put("payments", r.key, 0) })
+			}
+			return 200
 		}
-	})
+	}
+	for name, c := range map[string]struct {
+		script    func() script
+		rest      time.Duration
+		want      history.EffectKind
+		hasLasted bool
+	}{
+		"in the wait for a repair": {func() script { return signUp(true) }, 3 * time.Second, history.HalfDone, false},
+		"in the wait for a worker": {stopsItsWorker, 3 * time.Second, history.Incomplete, false},
+		"in the controls":          {stopsItsWorker, 15 * time.Second, history.Incomplete, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				result := observeFor(t, c.rest, func() *shop { return newShop(c.script()) }, nil)
+				if len(result.Effects) > 0 || len(result.Unproven) != 1 {
+					t.Fatalf("got %+v", result)
+				}
+				if e := result.Unproven[0]; e.Kind() != c.want || (e.Ended > 0) != c.hasLasted {
+					t.Errorf("got %+v", e)
+				}
+			})
+		})
+	}
 }
 
 func patientConfig() effects.Config {

@@ -97,9 +97,7 @@ func (r *Round) End(ctx context.Context, window string) (isLeftOpen bool) {
 	if r.endProof != nil {
 		r.endProof()
 		r.result.HasRepaired = r.result.HasRepaired || err == nil && !r.fails(e)
-		// Work in the background often looks like damage at first.
-		mayBeLate := r.HasWorkers || r.mayWorkLater(attempt{Operation: history.Operation{ID: r.suspect.Operation}})
-		if err != nil && r.IsOver() && !mayBeLate {
+		if err != nil && r.IsOver() && r.fails(r.suspect) {
 			r.suspect.Window = window
 			r.result.Unproven = append(r.result.Unproven, r.suspect)
 		}
@@ -150,6 +148,7 @@ func (r *Round) compare(ctx context.Context) (history.Effect, error) {
 		return e, err
 	}
 	e.Ended = r.Elapsed()
+	r.suspect = e
 	r.owed = append(r.owed, r.Baselines[e.Operation].Late...)
 	return r.confirm(ctx, attempts, e)
 }
