@@ -156,15 +156,13 @@ func controlOf(all []comparison, found changes) control {
 	return result
 }
 
-// applyControls leaves out what has varied. If no control has got its work, the fault has stopped the workers instead, unless they
-// have never done that work on this cluster. A service may begin it only after it has built an index, for example.
+// applyControls leaves out what has varied. If no control has got its work, the fault has stopped the workers instead.
 //
 // A control that has repeated the random values may also do nothing at all, because one of them is a key for idempotency. That
 // looks like an operation that sometimes has nothing to do, so it is left out too.
 func (o *Observer) applyControls(controls []control) {
 	valid := slices.DeleteFunc(controls, func(c control) bool { return !c.isValid })
-	isWorking := func(l history.LeftOut) bool { return o.working[l.Table] }
-	showsNoStop := func(c control) bool { return !c.lacksWork || !slices.ContainsFunc(c.differing, isWorking) }
+	showsNoStop := func(c control) bool { return !c.lacksWork || o.hasNotBegun(c.differing) }
 	if len(valid) > 1 && !slices.ContainsFunc(valid, showsNoStop) {
 		o.IsSpent = true
 		return
@@ -174,6 +172,14 @@ func (o *Observer) applyControls(controls []control) {
 			o.leaveOut(l)
 		}
 	}
+}
+
+// hasNotBegun reports whether the workers have done other work on this cluster, but never that at some places. They may begin it only
+// after they have built an index, for example. Workers without any work may have met the fault at their first job.
+func (o *Observer) hasNotBegun(places []history.LeftOut) bool {
+	b := o.Baselines[places[0].Operation]
+	hasOtherWork := b.has(func(q quantity, _ term) bool { return b.isLate(q) && o.working[q.Table.Table] })
+	return hasOtherWork && !slices.ContainsFunc(places, func(l history.LeftOut) bool { return o.working[l.Table] })
 }
 
 // awaitEarlierWork returns a sample after which no earlier operation changes anything. The operations between two rounds also serve

@@ -191,13 +191,15 @@ func TestHeartbeatIsLeftOut(t *testing.T) {
 	})
 }
 
-func TestWorkerMustHaveWorkedToBeStopped(t *testing.T) {
+func TestStoppedWorkerIsToldFromWorkThatHasNotBegun(t *testing.T) {
 	for name, c := range map[string]struct {
-		lastJob int // on the second cluster
-		want    string
+		lastJob      int // on the second cluster
+		hasOtherWork bool
+		want         string
 	}{
-		"it stops at the fault": {lastJob: 0, want: "acknowledged, but incomplete: payments"},
-		"it has not begun":      {lastJob: -1},
+		"it stops at the fault":     {lastJob: 0, hasOtherWork: true, want: "acknowledged, but incomplete: payments"},
+		"it stops at its first job": {lastJob: -1, want: "acknowledged, but incomplete: payments"},
+		"it has not begun a part":   {lastJob: -1, hasOtherWork: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -207,6 +209,9 @@ func TestWorkerMustHaveWorkedToBeStopped(t *testing.T) {
 					isSurveyed := clusters < 3
 					return newShop(func(s *shop, r request) int {
 						s.put("orders", r.key, 0)
+						if c.hasOtherWork {
+							s.later(200*time.Millisecond, func() { s.put("addresses", r.key, 0) })
+						}
 						if isSurveyed || r.number <= c.lastJob {
 							s.later(200*time.Millisecond, func() { s.put("payments", r.key, 0) })
 						}
