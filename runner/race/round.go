@@ -125,16 +125,12 @@ func (r *Round) try(ctx context.Context, at Request) error {
 	}
 	runs := []effects.PairRun{run}
 	for missed := 0; r.Database.IsNew(runs...) && len(runs) < provingRaces; {
-		if len(runs) == provingRaces-1 && missed == 0 {
-			if err := r.control(ctx, runs); err != nil {
-				return err
-			}
-		}
 		again, isHit, err := r.race(ctx, at)
+		isRepeated := isHit && r.Database.IsNew(append(slices.Clip(runs), again)...)
 		switch {
 		case err != nil:
 			return err
-		case isHit && r.Database.IsNew(append(slices.Clip(runs), again)...):
+		case isRepeated:
 			runs = append(runs, again)
 		case missed == spareRuns-1:
 			return nil
@@ -143,6 +139,11 @@ func (r *Round) try(ctx context.Context, at Request) error {
 		}
 		if len(runs) < provingRaces {
 			r.WarmUp(ctx, r.Database.Fails(runs...))
+		}
+		if isRepeated && len(runs) == provingRaces-1 {
+			if err := r.control(ctx, runs); err != nil {
+				return err
+			}
 		}
 	}
 	if len(runs) < provingRaces {

@@ -108,6 +108,19 @@ func sometimesTwice() handler {
 	})
 }
 
+// besideABacklog has the rows of a worker in its serial runs and in its second race. Then that worker is done.
+func besideABacklog() handler {
+	calls := 0
+	return locked(func(a *app, _ int) int {
+		a.insert("payments", 7)
+		if slices.Contains([]int{0, 1, 3}, calls/2) {
+			a.insert("posts", 7)
+		}
+		calls++
+		return 200
+	})
+}
+
 // run returns the differences, as in "done twice: payments, fails".
 func run(t *testing.T, a *app, isOtherClient bool) (differences []string) {
 	step := history.OperationStep{Operation: "pay", Number: 1}
@@ -150,6 +163,7 @@ func TestVerdicts(t *testing.T) {
 		"locked update":                   {handle: locked(sell), isOtherClient: true},
 		"repair in time":                  {handle: payChecked(payAndRefund)},
 		"changes that vary":               {handle: sometimesTwice()},
+		"work that ends":                  {handle: besideABacklog()},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"chaosctl/metrics"
+	"chaosctl/metrics/history"
 	"chaosctl/runner/repeat"
 	"chaosctl/test/support/gobuild"
 	"chaosctl/test/support/needs"
@@ -75,6 +76,10 @@ func TestSearchFindsThePlantedDifferencesAlone(t *testing.T) {
 				s := sqlshopProject(t, engine, "").ask(min(1, len(want)), "run", "--system", "shop.yaml", "--set", "bugs="+bugs, "--for", "2m", "--max-recovery", "5s")
 				var got []string
 				for _, d := range s.Database.Differences {
+					isDoubleClick := d.Operation == "signup" && d.Kind == history.Contested && len(d.Damage) == 0
+					if isDoubleClick && want != nil { // half_user refuses a second signup, unless both run at once
+						continue
+					}
 					got = append(got, d.Operation+" is "+string(d.Kind))
 					if len(d.Damage) == 0 {
 						t.Errorf("%v is only listed", d)
