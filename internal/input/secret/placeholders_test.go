@@ -70,6 +70,7 @@ func TestCredentialsOfADescriptionAreWithheld(t *testing.T) {
 		"node:\n  files:\n    k: |\n      «-----BEGIN PRIVATE KEY-----\n      bWFkZSB1cA==\n      -----END PRIVATE KEY-----»\n",
 		`node: {command: "app postgres://shop@{{.Hosts.db}}/shop --token-ttl 30s", env: {AUTH: trust, PASSWORD_FILE: /run/Key7}}`,
 		"vars: {token: {secret: true, env: API_TOKEN}, session: redis}\nheaders: {Authorization: 'Bearer {{.Vars.token}}'}",
+		`node: {command: "app -engine mariadb -poll 1s && mysql -p«x7Kq92ab»"}`,
 		`operations: {token: POST /token, reset_password: {request: POST /reset, save: {token: .access_token}}}`,
 		`headers: {Cookie: "session={{.Values.s}}", Authorization: 'Basic {{base64 "admin:" .Values.password}}'}`,
 	} {

@@ -45,7 +45,8 @@ var shapes = []shape{
 	{"login|auth|credential", alwaysSecret, regexp.MustCompile(`(?i:login|auth\w*|credentials?) ?=? ?\([^(),]+, *["']([^"']+)["']\)`)},
 	{"curl ", alwaysSecret, regexp.MustCompile(`\bcurl (?:.*? )??(?:-u ?|--user[ =])["']?[^\s:]*:([^\s"']+)`)},
 	{"-cli ", alwaysSecret, regexp.MustCompile(`\b(?:redis|valkey)-cli(?: .*?)? -a ["']?([^\s"']+)`)},
-	{" -p", alwaysSecret, regexp.MustCompile(`\b(?:mysql|mariadb)\w*(?: .*?)? -p["']?([^\s"']+)|\bsshpass -p ?["']?([^\s"']+)`)},
+	{" -p", alwaysSecret, regexp.MustCompile(`-(?:db|database|dialect|driver|engine|type)[ =](?:mysql|mariadb)\b|` + // this is no program
+		`\b(?:mysql|mariadb)\w*(?: .*?)? -p["']?([^\s"']+)|\bsshpass -p ?["']?([^\s"']+)`)},
 	{"user ", alwaysSecret, regexp.MustCompile(`^user \S+ .*?>(\S+)`)}, // an ACL of Redis
 	{"identified ", alwaysSecret, regexp.MustCompile(`(?i:identified (?:with \w+ )?by) \\?["']([^"'\\]+)`)},
 	{"eyj", alwaysSecret, regexp.MustCompile(`\b(eyJ[\w-]{8,}\.[\w-]+\.[\w-]*)`)},
