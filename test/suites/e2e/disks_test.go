@@ -38,7 +38,7 @@ func TestDiskFaults(t *testing.T) {
 		{"trusting", "corrupt_file(count=20)", 1, "corruption_served failed in"},
 		{"careful", "disk_error(for=200ms) then disk_full(for=200ms) then power_cut(torn=true)", 0, "PASS"},
 		{"mapped", "slow_disk(for=300ms) then disk_error(for=300ms) then power_cut", 0, "PASS"},
-		{"careful", "corrupt_file", 0, "detects-corruption 1"},
+		{"careful", "corrupt_file", 0, "checked: damaged files are detected"},
 		{"aborting", "disk_error(for=200ms)", 0, "remounted disk"},
 		{"aborting", "kill(down=300ms) and disk_error(node=0,for=8s)", 0, "remounted disk"},
 	} {

@@ -161,7 +161,7 @@ func (t *tree) addLibraries() error {
 	if _, hasRun := errors.AsType[*exec.ExitError](err); err != nil && !hasRun { // it fails for static programs
 		return err
 	}
-	libraries := map[string]bool{}
+	libraries := map[string]bool{"/etc/ld.so.cache": true} // it names those outside the usual folders, as of a newer compiler
 	for _, match := range regexp.MustCompile(`\s(/\S+) \(0x`).FindAllStringSubmatch(string(output), -1) {
 		libraries[match[1]] = true
 	}
