@@ -210,13 +210,14 @@ func TestClientThatCannotStart(t *testing.T) {
 
 func TestBadLines(t *testing.T) {
 	t.Parallel()
+	const decodingTime = 10 * patience // for 64 MiB under the race detector
 	for script, want := range map[string]string{
 		"echo oops":                             `the client wrote "oops": a response is a JSON object`,
 		`echo '{"id":2,"outcome":"ok"}'`:        "the outcome must be acknowledged, refused or unknown",
 		`echo '{"id":99,"outcome":"refused"}'`:  "no request with this id",
 		`head -c 70000000 /dev/zero | tr \\0 x`: "a line is longer than the limit of 64 MiB",
 	} {
-		c := start(t, config(t, patience, "sh", "-c", greet+"read request; "+script+"; cat >/dev/null"))
+		c := start(t, config(t, decodingTime, "sh", "-c", greet+"read request; "+script+"; cat >/dev/null"))
 		wantWords(t, c.Put(t.Context(), 0, "k", "v", nil).Err, want)
 		err := c.Close()
 		if wantWords(t, err, want); len(fmt.Sprint(err)) > 400 || strings.Contains(fmt.Sprint(err), "\n") {
