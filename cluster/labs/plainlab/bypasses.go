@@ -39,6 +39,8 @@ func (n *network) Bypasses() []lab.Link {
 // findBypasses looks for open connections that lead to the real address of a node, although their senders are intercepted. A sender may
 // have learned that address from the node itself, as from a redirect.
 func (n *network) findBypasses() {
+	n.searching.Lock()
+	defer n.searching.Unlock()
 	n.mu.Lock()
 	isIntercepting := slices.ContainsFunc(slices.Collect(maps.Values(n.handlers)), func(all []*handler) bool { return len(all) > 0 })
 	n.mu.Unlock()
@@ -62,8 +64,6 @@ func (n *network) findBypasses() {
 
 // keepNew leaves out the connections of the last call.
 func (n *network) keepNew(open []procs.Connection) []procs.Connection {
-	n.mu.Lock()
-	defer n.mu.Unlock()
 	earlier := n.inspected
 	n.inspected = map[procs.Connection]bool{}
 	for _, c := range open {

@@ -35,6 +35,10 @@ type network struct {
 	keyring *keyring.Keyring
 	holders procs.HolderFinder
 
+	// searching is held during a search for bypasses. A second one would skip the connections whose senders the first has not yet found.
+	searching sync.Mutex
+	inspected map[procs.Connection]bool // at the last search
+
 	mu        sync.Mutex // guards the fields below
 	configs   []cluster.NodeConfig
 	handlers  map[int][]*handler // by sender, oldest first
@@ -42,7 +46,6 @@ type network struct {
 	isReached bool               // by the caller
 	isRelayed map[int]bool       // by node: a connection has arrived at its relay
 	bypasses  []lab.Link
-	inspected map[procs.Connection]bool // at the last search for bypasses
 }
 
 func newNetwork(m *machine, r *relays) *network {
