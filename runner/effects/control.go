@@ -26,7 +26,8 @@ func (r *Round) confirm(ctx context.Context, attempts []attempt, e history.Effec
 	isDeclined := false
 	before := r.settled
 	var repeated attempt
-	same, err := r.control(ctx, func() (all []attempt) {
+	var all []attempt
+	same, err := r.control(ctx, func() []attempt {
 		for _, a := range attempts {
 			again := r.repeat(ctx, a)
 			isDeclinedAgain := a.isDeclined() && again.Code == a.Code && again.Outcome == a.Outcome
@@ -50,6 +51,11 @@ func (r *Round) confirm(ctx context.Context, attempts []attempt, e history.Effec
 	if r.fails(e) { // a later cycle cannot withdraw a failure
 		limit = r.Patience
 	}
+	if r.fails(e) && same.isValid && len(same.differing) == 0 {
+		if controls[0], err = r.lookAgain(ctx, before, all); err != nil {
+			return e, err
+		}
+	}
 	for began := time.Now(); !r.confirmed[name] && !r.IsOver(); {
 		fresh, err := r.control(ctx, func() []attempt { return []attempt{newAttempt(r.Send(ctx, e.Operation))} })
 		if err != nil {
@@ -63,6 +69,19 @@ func (r *Round) confirm(ctx context.Context, attempts []attempt, e history.Effec
 	}
 	r.applyControls(controls)
 	return e.Without(r.LeftOut), nil
+}
+
+// lookAgain returns the result of a control after some more time.
+//
+// Suppose that the baseline has missed a worker that marks each new order as paid. A control ends as soon as it shows a new order, but
+// the attempt under the fault has had time to become a paid one.
+func (r *Round) lookAgain(ctx context.Context, before *sqlstate.Sample, attempts []attempt) (control, error) {
+	w, err := r.watch(ctx, lasting(timerTime), nil)
+	if err != nil {
+		return control{}, err
+	}
+	r.settleAt(w.last)
+	return controlOf(r.comparisons(attempts), changesBetween(before, w.last)), nil
 }
 
 // repeat runs an attempt again without a fault. It leaves out the places that then differ from the baseline after the step at which the

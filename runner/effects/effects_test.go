@@ -226,6 +226,30 @@ func TestStoppedWorkerIsToldFromWorkThatHasNotBegun(t *testing.T) {
 	}
 }
 
+// Only the attempt under the fault is slow enough for the worker to change its order before the response.
+func TestWorkThatTheBaselineHasMissedIsNoDamage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		clusters := 0
+		result := observe(t, func() *shop {
+			clusters++
+			hasWorker := clusters == 3
+			return newShop(func(s *shop, r request) int {
+				s.put("orders", r.key, 2)
+				if hasWorker {
+					s.later(200*time.Millisecond, func() { s.put("orders", r.key, 1) })
+				}
+				if r.isHit {
+					time.Sleep(time.Second)
+				}
+				return 200
+			})
+		}, nil)
+		if result.Compared != 1 || len(result.Effects) > 0 || leftOut(result) != "orders" {
+			t.Errorf("got %+v", result)
+		}
+	})
+}
+
 // Each message links to those that no other one follows. There are two of them after two messages at once.
 func TestRunAfterOverlappingOnesIsNotCompared(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
