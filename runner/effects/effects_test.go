@@ -134,6 +134,16 @@ func openAccount(s *shop, r request) int {
 	return 200
 }
 
+// orderWithQuickWorker loses its job under the fault. The worker does the first job before anything is read.
+func orderWithQuickWorker(s *shop, r request) int {
+	s.put("orders", r.key, 0)
+	delay := time.Duration(min(r.number, 1)) * 100 * time.Millisecond
+	if !r.isHit {
+		s.later(delay, func() { s.put("payments", r.key, 0) })
+	}
+	return 200
+}
+
 func TestEffectOfAFault(t *testing.T) {
 	always := func(int) bool { return true }
 	for name, c := range map[string]struct {
@@ -154,6 +164,7 @@ func TestEffectOfAFault(t *testing.T) {
 		"inserted, and an error": {script: countedOrder(503)},
 		"a first run does more":  {script: openAccount},
 		"a job is lost":          {script: order(time.Hour), want: "acknowledged, but incomplete: payments"},
+		"a quick job is lost":    {script: orderWithQuickWorker, want: "acknowledged, but incomplete: payments"},
 		"a second step fails":    {script: checkOut},
 		"a step varies later":    {script: draft, varies: "orders"},
 		"a job is late":          {script: order(8 * time.Second)},

@@ -24,6 +24,8 @@ const (
 	maxFailedRuns = 6
 	// longHorizon is how long a service gets to begin its work, if no invariant can wait for that.
 	longHorizon = 5 * time.Second
+	// quickWork is the least wait after the first run of an operation. learnTiming misses work that ends while it runs the other operations.
+	quickWork = 2 * minQuiet
 	// slowestWorker bounds the wait for the invariants.
 	slowestWorker = 20 * time.Second
 	// maxReadTime is the time for a sample at which the comparison would cost more than the faults.
@@ -264,7 +266,10 @@ func (o *Observer) observeSteps(ctx context.Context, before *sqlstate.Sample, se
 
 func (l *learner) awaitWork(ctx context.Context, before *sqlstate.Sample) (changes, error) {
 	quiet := l.Quiet
-	if l.runs > 0 && len(l.late) == 0 {
+	switch {
+	case l.runs == 0:
+		quiet = max(quiet, quickWork)
+	case len(l.late) == 0:
 		quiet = min(quiet, minQuiet)
 	}
 	w, err := l.watch(ctx, quietFor(quiet), func(w watch) bool { return l.hasUsualWork(changesBetween(before, w.last)) })
@@ -273,6 +278,9 @@ func (l *learner) awaitWork(ctx context.Context, before *sqlstate.Sample) (chang
 	}
 	for table := range w.moments {
 		l.late = each.AppendNew(l.late, table)
+		if l.Quiet < quiet {
+			l.Quiet = withMargin(quiet)
+		}
 	}
 	whole := changesBetween(before, w.last)
 	prompt := changesBetween(before, w.first)
