@@ -22,23 +22,29 @@ const (
 // Suppose that an operation sets a random plan, and that six runs have each changed it. Under the fault, it happens to draw the plan
 // that the customer has. So its first control repeats the random values, and changes nothing either. The other controls draw new
 // ones, and find changes that are only rare.
+//
+// Before a failure, the first control gets time to change further. The baseline may have missed a worker that marks each new order as
+// paid, and only the attempt under the fault would otherwise be old enough to show that.
 func (r *Round) confirm(ctx context.Context, attempts []attempt, e history.Effect) (history.Effect, error) {
 	isDeclined := false
 	before := r.settled
 	var repeated attempt
-	var all []attempt
-	same, err := r.control(ctx, func() []attempt {
-		for _, a := range attempts {
-			again := r.repeat(ctx, a)
-			isDeclinedAgain := a.isDeclined() && again.Code == a.Code && again.Outcome == a.Outcome
-			isDeclined = isDeclined || isDeclinedAgain
-			if a.Index == e.Index {
-				repeated = again
-			}
-			all = append(all, again)
+	var repeats []attempt
+	for _, a := range attempts {
+		again := r.repeat(ctx, a)
+		isDeclinedAgain := a.isDeclined() && again.Code == a.Code && again.Outcome == a.Outcome
+		isDeclined = isDeclined || isDeclinedAgain
+		if a.Index == e.Index {
+			repeated = again
 		}
-		return all
-	})
+		repeats = append(repeats, again)
+	}
+	if r.fails(e) {
+		if _, err := r.watch(ctx, lasting(timerTime), nil); err != nil {
+			return e, err
+		}
+	}
+	same, err := r.awaitBaselines(ctx, before, repeats)
 	if err != nil || isDeclined { // the fault was not the reason for the refusal
 		return e, errUndecided
 	}
@@ -50,11 +56,6 @@ func (r *Round) confirm(ctx context.Context, attempts []attempt, e history.Effec
 	limit := controlTime
 	if r.fails(e) { // a later cycle cannot withdraw a failure
 		limit = r.Patience
-	}
-	if r.fails(e) && same.isValid && len(same.differing) == 0 {
-		if controls[0], err = r.lookAgain(ctx, before, all); err != nil {
-			return e, err
-		}
 	}
 	for began := time.Now(); !r.confirmed[name] && !r.IsOver(); {
 		fresh, err := r.control(ctx, func() []attempt { return []attempt{newAttempt(r.Send(ctx, e.Operation))} })
@@ -69,19 +70,6 @@ func (r *Round) confirm(ctx context.Context, attempts []attempt, e history.Effec
 	}
 	r.applyControls(controls)
 	return e.Without(r.LeftOut), nil
-}
-
-// lookAgain returns the result of a control after some more time.
-//
-// Suppose that the baseline has missed a worker that marks each new order as paid. A control ends as soon as it shows a new order, but
-// the attempt under the fault has had time to become a paid one.
-func (r *Round) lookAgain(ctx context.Context, before *sqlstate.Sample, attempts []attempt) (control, error) {
-	w, err := r.watch(ctx, lasting(timerTime), nil)
-	if err != nil {
-		return control{}, err
-	}
-	r.settleAt(w.last)
-	return controlOf(r.comparisons(attempts), changesBetween(before, w.last)), nil
 }
 
 // repeat runs an attempt again without a fault. It leaves out the places that then differ from the baseline after the step at which the

@@ -217,7 +217,7 @@ func TestStoppedWorkerIsToldFromWorkThatHasNotBegun(t *testing.T) {
 				clusters := 0
 				result := observe(t, func() *shop {
 					clusters++
-					isSurveyed := clusters < 3
+					isSurveyed := clusters == 1
 					return newShop(func(s *shop, r request) int {
 						s.put("orders", r.key, 0)
 						if c.hasOtherWork {
@@ -243,7 +243,7 @@ func TestWorkThatTheBaselineHasMissedIsNoDamage(t *testing.T) {
 		clusters := 0
 		result := observe(t, func() *shop {
 			clusters++
-			hasWorker := clusters == 3
+			hasWorker := clusters == 2
 			return newShop(func(s *shop, r request) int {
 				s.put("orders", r.key, 2)
 				if hasWorker {
@@ -348,10 +348,11 @@ func observeFor(t *testing.T, rest time.Duration, start func() *shop, except []s
 	config := patientConfig()
 	config.Except = except
 	config.IsOver = func() bool { return !hit.IsZero() && time.Since(hit) > rest }
-	if start().reads != nil {
+	surveyed := start()
+	if surveyed.reads != nil {
 		config.Reads = []string{"read"}
 	}
-	first := &effects.Observer{Service: start(), Config: config, Knowledge: &effects.Knowledge{}, Cluster: &effects.Cluster{}}
+	first := &effects.Observer{Service: surveyed, Config: config, Knowledge: &effects.Knowledge{}, Cluster: &effects.Cluster{}}
 	first.Learn(t.Context())
 	text, err := json.Marshal(first.Knowledge)
 	if err != nil {

@@ -278,9 +278,9 @@ func (l *learner) awaitWork(ctx context.Context, before *sqlstate.Sample) (chang
 	}
 	for table := range w.moments {
 		l.late = each.AppendNew(l.late, table)
-		if l.Quiet < quiet {
-			l.Quiet = withMargin(quiet)
-		}
+	}
+	if len(w.moments) > 0 && l.Quiet < quiet { // learnTiming has missed this work
+		l.Quiet = withMargin(quiet)
 	}
 	whole := changesBetween(before, w.last)
 	prompt := changesBetween(before, w.first)
