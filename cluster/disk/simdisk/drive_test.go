@@ -51,7 +51,9 @@ func contents(t *testing.T, dir string) []byte {
 func TestDirectWritesNeedAFlush(t *testing.T) {
 	disk, dir := newDisk(t)
 	survivors := func(tear drive.Tear) []byte {
-		_, err := newLog(t, dir, 16, unix.O_DIRECT).WriteAt(filled(t, 16*block, 'x'), 0)
+		log := newLog(t, dir, 16, unix.O_DIRECT)
+		must(t, unix.Syncfs(int(log.Fd()))) // or the kernel may write the file's metadata back later, which the drive would count too
+		_, err := log.WriteAt(filled(t, 16*block, 'x'), 0)
 		must(t, err)
 		loss, left := cutPower(t, disk, tear), contents(t, dir)
 		if kept := bytes.Count(left, []byte("x")) / 512; loss != (drive.Loss{Kept: kept, Lost: 128 - kept}) {
