@@ -9,7 +9,7 @@ import (
 )
 
 // sourceVersion is the number of this release, or that of the next one with "-dev". deploy/package/build reads this line.
-const sourceVersion = "0.9.0-dev"
+const sourceVersion = "0.10.0-dev"
 
 // untagged begins the version that Go makes up for a repository without tags.
 const untagged = "v0.0.0-"

@@ -16,7 +16,7 @@ import (
 )
 
 // newestRelease is the default peer.
-const newestRelease = "492d6fd2"
+const newestRelease = "47450916"
 
 type options struct {
 	builds, services     string
