@@ -15,6 +15,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/stdlib/joined"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/cycle"
@@ -142,7 +143,7 @@ func (v *validation) faults(p *Plan, isResolved bool) {
 		if err := checkRoom(p.Place, settings.Nodes); err != nil && (i == 0 || s.Nodes > 0) {
 			v.check(false, "hosts", "%v", err)
 		}
-		v.errs = append(v.errs, s.CheckNodes(settings.Nodes), s.CheckQuorum(settings.Quorum))
+		v.errs = append(v.errs, checkNodes(p, s), s.CheckQuorum(settings.Quorum))
 		if s.Options != (schedule.Options{}) {
 			_, exists := p.Registry.workload(s.Workload)
 			v.check(settings.Quorum <= settings.Nodes, "fault", "%v needs %d copies in a cluster of %d", s, settings.Quorum, settings.Nodes)
@@ -151,6 +152,18 @@ func (v *validation) faults(p *Plan, isResolved bool) {
 		duplicate := slices.ContainsFunc(p.Schedules[:i], func(other schedule.Schedule) bool { return other.String() == s.String() })
 		v.check(!duplicate, "fault", "%v is given twice: use --cycles to run it more often", s)
 	}
+}
+
+// checkNodes is Schedule.CheckNodes. If the plan has a single node and three would do, its errors name the flag for that.
+func checkNodes(p *Plan, s schedule.Schedule) error {
+	const usualSize = 3
+	nodes := p.With(s.Options).Nodes
+	err := s.CheckNodes(nodes)
+	isSizeFixed := s.Nodes > 0 || len(p.Service.Roles) > 0 || p.Place.Attached > 0
+	if err == nil || nodes != 1 || isSizeFixed || s.CheckNodes(usualSize) != nil {
+		return err
+	}
+	return joined.Map(err, func(err error) error { return fmt.Errorf("%w; or run more nodes with --nodes %d", err, usualSize) })
 }
 
 // workloads checks that the system suits each workload of a plan that is valid otherwise.

@@ -50,3 +50,16 @@ func TestValidateReturnsEveryError(t *testing.T) {
 		}
 	}
 }
+
+func TestFaultThatNeedsMoreNodesNamesTheFlag(t *testing.T) {
+	for text, wantsHint := range map[string]bool{"pause(node=2)": true, "partition": true, "pause(node=7)": false} {
+		err := validate(campaign(t, func(c *runner.Campaign) {
+			c.Nodes = 1
+			c.Quorum = 1
+			c.Faults = []string{text}
+		}))
+		if _, ok := errors.AsType[*fault.ParameterError](err); !ok || strings.Contains(err.Error(), "--nodes 3") != wantsHint {
+			t.Errorf("%s: got %v", text, err)
+		}
+	}
+}
