@@ -3,6 +3,7 @@
 package compat_test
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -47,33 +48,46 @@ func (p programs) record(t *testing.T, dir string, status int, args ...string) {
 	p.output(t, dir, status, "chaosctl", p.campaign(t, dir, args...)...)
 }
 
-// recordFailure stores a campaign of a server that truncates values.
-func (p programs) recordFailure(t *testing.T, dir string) {
+func passedSample() sample {
+	write := func(t *testing.T, old programs) written {
+		needs.Namespaces(t)
+		dir := t.TempDir()
+		old.record(t, dir, passed, "run", "--fault", "kill_primary_mid_write", "--fault", "partition(nodes=2,for=2s)", "--workload", "mixed")
+		return keepCampaign(t, old, dir, passed)
+	}
+	open := func(t *testing.T, current programs, w written) {
+		openCampaign(t, current, w)
+		checkResume(t, current, w.Dir, 2, passed)
+	}
+	return sample{name: "passed_campaign", write: write, open: open}
+}
+
+// linkBrokenServer gives a folder a server that truncates values, unless it has one. It returns its path.
+func linkBrokenServer(t *testing.T, p programs, dir string) string {
 	t.Helper()
 	broken := filepath.Join(dir, "tinyserver-truncate")
-	if err := os.Link(filepath.Join(p.bin, "tinyserver"), broken); err != nil {
+	if err := os.Link(filepath.Join(p.bin, "tinyserver"), broken); err != nil && !errors.Is(err, os.ErrExist) {
 		t.Fatal(err)
 	}
-	// The server truncates by its count of stored rows. Concurrent writes see the same count, so all of them may stay whole.
-	p.record(t, dir, failed, "run", "--bin", broken, "--fault", "pause(node=2)", "--concurrency", "1", "--settle-timeout", "2s")
+	return broken
 }
 
-func checkPassedCampaign(t *testing.T, old, current programs) {
-	needs.Namespaces(t)
-	dir := t.TempDir()
-	old.record(t, dir, passed, "run", "--fault", "kill_primary_mid_write", "--fault", "partition(nodes=2,for=2s)", "--workload", "mixed")
-	checkFolder(t, old, current, dir, passed)
-	checkResume(t, current, dir, 2, passed)
-}
-
-func checkFailedCampaign(t *testing.T, old, current programs) {
-	dir := t.TempDir()
-	old.recordFailure(t, dir)
-	checkFolder(t, old, current, dir, failed)
-	checkForgedPass(t, current, dir)
-	checkResume(t, current, dir, 1, failed)
-	replayed := decode(t, current.output(t, dir, failed, "chaosctl", "replay", folder, "--cycle", "1", "--output", "json"))
-	checkGuarantees(t, "replay", replayed)
+func failedSample() sample {
+	write := func(t *testing.T, old programs) written {
+		dir := t.TempDir()
+		broken := linkBrokenServer(t, old, dir)
+		// The server truncates by its count of stored rows. Concurrent writes see the same count, so all of them may stay whole.
+		old.record(t, dir, failed, "run", "--bin", broken, "--fault", "pause(node=2)", "--concurrency", "1", "--settle-timeout", "2s")
+		return keepCampaign(t, old, dir, failed)
+	}
+	open := func(t *testing.T, current programs, w written) {
+		linkBrokenServer(t, current, w.Dir) // checked-in files have no programs
+		openCampaign(t, current, w)
+		checkForgedPass(t, current, w.Dir)
+		checkResume(t, current, w.Dir, 1, failed)
+		checkGuarantees(t, "replay", current.ask(t, w.Dir, failed, "replay "+folder+" --cycle 1"))
+	}
+	return sample{name: "failed_campaign", write: write, open: open}
 }
 
 // checkForgedPass requires that the history refutes a copy of a failed campaign whose record and summary claim a pass.
@@ -91,15 +105,21 @@ func checkForgedPass(t *testing.T, current programs, dir string) {
 	current.output(t, dir, failed, "chaosctl", "verify", forged)
 }
 
-func checkInterruptedCampaign(t *testing.T, old, current programs) {
-	dir := t.TempDir()
-	campaign := old.start(t, dir, "chaosctl", old.campaign(t, dir, "run", "--fault", "pause(node=2,for=1s)", "--cycles", "3")...)
-	waitFor(t, "the first record", func() bool {
-		records, _ := os.ReadFile(filepath.Join(dir, folder, recordsFile))
-		return len(records) > 0 || campaign.hasEnded()
-	})
-	campaign.stop(t, syscall.SIGINT)
-	checkResume(t, current, dir, 3, passed, inconclusive) // load can leave a new cycle without evidence
+func interruptedSample() sample {
+	write := func(t *testing.T, old programs) written {
+		dir := t.TempDir()
+		campaign := old.start(t, dir, "chaosctl", old.campaign(t, dir, "run", "--fault", "pause(node=2,for=1s)", "--cycles", "3")...)
+		waitFor(t, "the first record", func() bool {
+			records, _ := os.ReadFile(filepath.Join(dir, folder, recordsFile))
+			return len(records) > 0 || campaign.hasEnded()
+		})
+		campaign.stop(t, syscall.SIGINT)
+		return newWritten(dir)
+	}
+	open := func(t *testing.T, current programs, w written) {
+		checkResume(t, current, w.Dir, 3, passed, inconclusive) // load can leave a new cycle without evidence
+	}
+	return sample{name: "interrupted_campaign", write: write, open: open}
 }
 
 func checkReleaseGate(t *testing.T, old, current programs) {
@@ -111,8 +131,13 @@ func checkReleaseGate(t *testing.T, old, current programs) {
 // checkFolder requires that every reader opens a campaign, with all its histories and the verdict of the release.
 func checkFolder(t *testing.T, old, current programs, dir string, status int) {
 	t.Helper()
-	outcome := func(p programs) any {
-		checked := at(decode(t, p.output(t, dir, status, "chaosctl", "check", "--output", "json", folder)), 0)
+	requireOutcome(t, current, dir, status, at(old.ask(t, dir, status, "check "+folder), 0))
+}
+
+// requireOutcome is checkFolder for the result of the release's check. It returns that of this tree.
+func requireOutcome(t *testing.T, current programs, dir string, status int, released any) any {
+	t.Helper()
+	outcome := func(checked any) any {
 		faults, _ := at(checked, "summary", "faults").([]any)
 		var totals []any
 		for _, fault := range faults {
@@ -120,7 +145,8 @@ func checkFolder(t *testing.T, old, current programs, dir string, status int) {
 		}
 		return map[string]any{"run": pick(t, checked, "histories", "differences"), "summary": pick(t, at(checked, "summary"), "verdict"), "faults": totals}
 	}
-	requireValues(t, "check", outcome(old), outcome(current))
+	checked := at(current.ask(t, dir, status, "check "+folder), 0)
+	requireValues(t, "check", outcome(released), outcome(checked))
 	if verified := decode(t, current.output(t, dir, status, "chaosctl", "verify", "--output", "json", folder)); at(verified, 0, "differs") != false {
 		t.Errorf("verify disagrees with the stored verdict: %v", verified)
 	}
@@ -132,6 +158,7 @@ func checkFolder(t *testing.T, old, current programs, dir string, status int) {
 			t.Errorf("chaosctl %s: status %d\n%s%.1000s", line, r.status, r.stderr, r.stdout)
 		}
 	}
+	return checked
 }
 
 // pick returns some fields of an object. They must exist.
@@ -149,6 +176,12 @@ func pick(t *testing.T, object any, names ...string) map[string]any {
 // checkResume requires that a resumed campaign keeps its records and guarantees, and ends with the planned number of cycles.
 func checkResume(t *testing.T, current programs, dir string, cycles int, statuses ...int) {
 	t.Helper()
+	checkGuarantees(t, "run --resume", resume(t, current, dir, cycles, statuses...))
+}
+
+// resume is checkResume for a service with other guarantees. It returns the summary.
+func resume(t *testing.T, current programs, dir string, cycles int, statuses ...int) any {
+	t.Helper()
 	file := filepath.Join(dir, folder, recordsFile)
 	var before string
 	for record := range strings.Lines(readFile(t, file)) {
@@ -164,8 +197,8 @@ func checkResume(t *testing.T, current programs, dir string, cycles int, statuse
 	if count := strings.Count(after, "\n"); count != cycles || !strings.HasPrefix(after, before) {
 		t.Errorf("run --resume left %d records, want %d that begin with the %d of the release", count, cycles, strings.Count(before, "\n"))
 	}
-	checkGuarantees(t, "run --resume", decode(t, r.stdout))
 	current.output(t, dir, r.status, "chaosctl", "verify", folder)
+	return decode(t, r.stdout)
 }
 
 // checkGuarantees requires the guarantees that all releases check by default. Without them, any server would pass.

@@ -29,6 +29,7 @@ func checkClients(t *testing.T, old, current programs) {
 	runTool(t, released, "find", old.source, "-name", "chaos_client.py", "-exec", "cp", "{}", ".", ";")
 	glob(t, released, "chaos_client.py") // the folder of a script precedes PYTHONPATH
 	for _, dir := range []string{own, released} {
+		current.shared = dir // the client marks each called method with a file
 		current.record(t, dir, passed, "run", "--system", "service.yaml", "--writes", "400", "--isolation", "serializable",
 			"--fault", "none with(workload=mixed)", "--fault", "none with(workload=append)", "--fault", "none with(workload=queue)")
 		for method := range strings.FieldsSeq("ready leader put get list delete swap txn declare enqueue dequeue ack") {

@@ -24,7 +24,7 @@ func checkControls(t *testing.T, old, current programs) {
 		status            int
 	}{{"order", "correct", passed}, {"sale", "correct", inconclusive}, {"order", "stays-closed", failed}} {
 		dir := t.TempDir()
-		runTool(t, old.source, "cp", "test/e2e/testdata/orders.py", dir)
+		copyTestData(t, old, "orders.py", dir)
 		writeFile(t, filepath.Join(dir, "shop.yaml"), strings.Replace(shop, "NAME", test.selected, 1))
 		old.record(t, dir, test.status, strings.Fields("run --system shop.yaml --nodes 1 --fault kill --max-recovery 3s --set variant="+test.variant)...)
 		checkFolder(t, old, current, dir, test.status)

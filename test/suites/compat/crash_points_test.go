@@ -5,7 +5,6 @@ package compat_test
 import (
 	"fmt"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"chaosctl/test/support/needs"
@@ -27,7 +26,7 @@ func checkWholeLife(bug string) func(*testing.T, programs, programs) {
 	return func(t *testing.T, old, current programs) {
 		needs.Namespaces(t)
 		dir := t.TempDir()
-		runTool(t, old.source, "cp", "test/e2e/testdata/phases.py", dir)
+		copyTestData(t, old, "phases.py", dir)
 		writeFile(t, filepath.Join(dir, "journal.yaml"), journal)
 		want := old.ask(t, dir, failed, "crash-points --system journal.yaml --writes 1 --seed 1 --id old --fail-fast --set bug="+bug)
 		got := current.ask(t, dir, failed, "crash-points --fail-fast "+sweepFolder)
@@ -58,29 +57,4 @@ func checkCounts(t *testing.T, report any, writes float64) {
 	requireValues(t, "the counts", map[string]any{
 		"acknowledged_writes": writes, "checked": float64(len(points)), "failed": float64(len(failures)), "first_failure": at(failures, 0),
 	}, report)
-}
-
-// checkCommandResult opens and replays the crash points of a script that overwrites a file, and then proves its fix.
-func checkCommandResult(t *testing.T, old, current programs) {
-	needs.Namespaces(t)
-	dir := t.TempDir()
-	writeFile(t, filepath.Join(dir, "settings"), "old\n")
-	writeFile(t, filepath.Join(dir, "save.sh"), "echo new >settings\n")
-	sweep := []string{"crash-points", "--out", t.TempDir(), "--seed", "1", "--output", "json", "--", "sh", "save.sh"}
-	want := decode(t, old.output(t, dir, failed, "chaosctl", sweep...))
-	stored := fmt.Sprint(at(want, "folder"))
-	for _, line := range []string{"show", "check", "verify", "export --format junit", "export --format markdown"} {
-		args := append(strings.Fields(line), stored)
-		released := old.run(t, dir, "chaosctl", args...)
-		if out := current.output(t, dir, released.status, "chaosctl", args...); !strings.Contains(out, "settings") {
-			t.Errorf("%s does not name the damaged file:\n%s", line, out)
-		}
-	}
-	show := func(p programs) any {
-		return decode(t, p.run(t, dir, "chaosctl", "show", stored, "--output", "json").stdout)
-	}
-	requireValues(t, "show", show(old), show(current))
-	requireAll(t, "replay", fields(want), fields(current.ask(t, dir, failed, "replay "+stored)))
-	writeFile(t, filepath.Join(dir, "save.sh"), "echo new >next && sync next && mv next settings && sync .\n")
-	current.ask(t, dir, passed, "replay "+stored)
 }

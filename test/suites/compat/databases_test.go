@@ -21,16 +21,26 @@ import (
 	"chaosctl/test/support/postgres"
 )
 
-// checkSQLite opens a database after a crash, a backup and an export.
-func checkSQLite(t *testing.T, old, current programs) {
-	dir := t.TempDir()
-	file := func(name string) string { return filepath.Join(dir, name+".db") }
-	s := old.serve(t, file("old"), freeport.New(t))
+// sqliteSample has a database after a crash, a backup and an export.
+func sqliteSample() sample { return sample{name: "sqlite", write: writeSQLite, open: openSQLite} }
+
+func writeSQLite(t *testing.T, old programs) written {
+	w := newWritten(t.TempDir())
+	database := filepath.Join(w.Dir, "old.db")
+	s := old.serve(t, database, freeport.New(t))
 	s.populate(t)
-	stored := s.contents(t)
-	old.output(t, dir, 0, "ai-memory", "--db", file("old"), "backup", "--to", "backups")
-	export := old.output(t, dir, 0, "ai-memory", "--db", file("old"), "export")
+	w.keepValue(t, "contents", s.contents(t))
+	old.output(t, w.Dir, 0, "ai-memory", "--db", database, "backup", "--to", "backups")
+	w.Printed["export"] = printed{Stdout: old.output(t, w.Dir, 0, "ai-memory", "--db", database, "export")}
 	s.stop(t, syscall.SIGKILL)
+	return w
+}
+
+func openSQLite(t *testing.T, current programs, w written) {
+	dir := w.Dir
+	file := func(name string) string { return filepath.Join(dir, name+".db") }
+	stored, _ := w.value(t, "contents").(map[string]any)
+	export := w.result(t, "export").Stdout
 
 	checkContents(t, "database", current, file("old"), stored)
 	current.output(t, dir, 0, "ai-memory", "--db", file("new"), "stats")
@@ -129,21 +139,31 @@ func postgresSchema(t *testing.T, url string) []string {
 	return lines
 }
 
-// checkMigrations also finds a missing migration that leaves no mark in the schema.
-func checkMigrations(t *testing.T, old, current programs) {
-	list := func(p programs) set {
-		found := set{}
-		err := fs.WalkDir(os.DirFS(p.source), "server", func(file string, _ fs.DirEntry, err error) error {
-			if folder, name := path.Split(file); path.Base(folder) == "migrations" {
-				number, _, _ := strings.Cut(name, "_")
-				found["migration "+number+" in "+path.Base(path.Dir(path.Clean(folder)))] = true
-			}
-			return err
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		return found
+// migrationsSample also finds a missing migration that leaves no mark in the schema.
+func migrationsSample() sample {
+	write := func(t *testing.T, old programs) written {
+		w := newWritten(t.TempDir())
+		w.keepValue(t, "migrations", listMigrations(t, old.source))
+		return w
 	}
-	requireAll(t, "server", list(old), list(current))
+	open := func(t *testing.T, current programs, w written) {
+		requireAll(t, "server", keySet(w.value(t, "migrations")), listMigrations(t, current.source))
+	}
+	return sample{name: "migrations", write: write, open: open}
+}
+
+func listMigrations(t *testing.T, source string) set {
+	t.Helper()
+	found := set{}
+	err := fs.WalkDir(os.DirFS(source), "server", func(file string, _ fs.DirEntry, err error) error {
+		if folder, name := path.Split(file); path.Base(folder) == "migrations" {
+			number, _, _ := strings.Cut(name, "_")
+			found["migration "+number+" in "+path.Base(path.Dir(path.Clean(folder)))] = true
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return found
 }

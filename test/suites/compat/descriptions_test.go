@@ -50,31 +50,38 @@ func checkRecipes(t *testing.T, old, current programs) {
 	}
 }
 
-// checkStoredCycle lets the release pass one cycle. This tree must read it, and pass it again in the same lab.
-func checkStoredCycle(t *testing.T, old, current programs, dir string, flags ...string) {
-	t.Helper()
-	old.record(t, dir, passed, append([]string{"run", "--writes", "20"}, flags...)...)
-	checkFolder(t, old, current, dir, passed)
-	stored := pick(t, decode(t, readFile(t, filepath.Join(dir, folder, "campaign-summary.json"))), "lab")
-	replayed := decode(t, current.output(t, dir, passed, "chaosctl", "replay", folder, "--cycle", "1", "--output", "json"))
-	requireValues(t, "replay", stored, replayed)
-}
-
-// checkNotes returns the check of a description from describeNotes. The kill ends all sessions.
-func checkNotes(description string) func(t *testing.T, old, current programs) {
-	return func(t *testing.T, old, current programs) {
-		checkStoredCycle(t, old, current, describeNotes(t, old), "--system", description, "--fault", "kill(node=web)")
+// cycleSample lets the release pass one cycle. This tree must read it, and pass it again in the same lab.
+// The function prepare returns the folder of the campaign, and its flags.
+func cycleSample(name string, prepare func(t *testing.T, old programs) (dir string, flags []string)) sample {
+	write := func(t *testing.T, old programs) written {
+		dir, flags := prepare(t, old)
+		old.record(t, dir, passed, append([]string{"run", "--writes", "20"}, flags...)...)
+		return keepCampaign(t, old, dir, passed)
 	}
+	rerun := func(t *testing.T, current programs, w written) {
+		stored := pick(t, storedSummary(t, w.Dir), "lab")
+		requireValues(t, "replay", stored, current.ask(t, w.Dir, passed, "replay "+folder+" --cycle 1"))
+	}
+	return sample{name, write, openCampaign, rerun}
 }
 
-// checkCoordinator returns the check of a workload of the release's recipe with watches and locks.
-func checkCoordinator(workload string) func(t *testing.T, old, current programs) {
-	return func(t *testing.T, old, current programs) {
+// notesSample has a description from describeNotes. The kill ends all sessions.
+func notesSample(name, description string) sample {
+	return cycleSample(name, func(t *testing.T, old programs) (string, []string) {
+		return describeNotes(t, old), []string{"--system", description, "--fault", "kill(node=web)"}
+	})
+}
+
+// coordinatorSample has a workload of the release's recipe with watches and locks.
+func coordinatorSample(name, workload string) sample {
+	return cycleSample(name, func(t *testing.T, old programs) (string, []string) {
 		recipe := filepath.Join(old.source, "examples/systems/coordinator/coordinator.yaml")
-		checkStoredCycle(t, old, current, t.TempDir(), "--system", recipe, "--workload", workload, "--fault", "none")
-	}
+		return t.TempDir(), []string{"--system", recipe, "--workload", workload, "--fault", "none"}
+	})
 }
 
-func checkPlainLab(t *testing.T, old, current programs) {
-	checkStoredCycle(t, old, current, t.TempDir(), "--lab", "plain", "--fault", "kill(node=2)")
+func plainLabSample() sample {
+	return cycleSample("plain_lab", func(t *testing.T, _ programs) (string, []string) {
+		return t.TempDir(), []string{"--lab", "plain", "--fault", "kill(node=2)"}
+	})
 }

@@ -107,17 +107,33 @@ func checkRecording(t *testing.T, old, current programs) {
 	}
 }
 
-// checkArchive replays the release's archive in another folder, and the archive that this tree makes of the release's campaign.
-func checkArchive(t *testing.T, old, current programs) {
-	dir := describeLedger(t)
-	old.record(t, dir, failed, strings.Fields(cutLedger)...)
-	for _, packer := range []programs{old, current} {
+// archiveSample replays the release's archive in another folder, and the archive that this tree makes of the release's campaign.
+func archiveSample() sample {
+	const archive = "bug.tar.gz"
+	export := func(t *testing.T, p programs, dir string) string {
+		return p.output(t, dir, 0, "chaosctl", "export", "--format", "archive", "--with-data", folder)
+	}
+	replay := func(t *testing.T, current programs, content string) {
 		other := t.TempDir()
-		writeFile(t, filepath.Join(other, "bug.tar.gz"), packer.output(t, dir, 0, "chaosctl", "export", "--format", "archive", "--with-data", folder))
-		runTool(t, other, "tar", "-xzf", "bug.tar.gz", "--strip-components=1")
+		writeFile(t, filepath.Join(other, archive), content)
+		runTool(t, other, "tar", "-xzf", archive, "--strip-components=1")
 		glob(t, other, "node-data/node0/ledger")
 		if got := at(current.ask(t, other, failed, "replay reproducer.yaml"), "replay"); at(got, "outcome") != "same_failure" {
-			t.Errorf("the archive of %s: %v", packer.source, got)
+			t.Errorf("the replay of the archive: %v", got)
 		}
+	}
+	return sample{
+		name: "archive",
+		write: func(t *testing.T, old programs) written {
+			dir := describeLedger(t)
+			old.record(t, dir, failed, strings.Fields(cutLedger)...)
+			writeFile(t, filepath.Join(dir, archive), export(t, old, dir))
+			return keepCampaign(t, old, dir, failed)
+		},
+		open: func(t *testing.T, current programs, w written) {
+			openCampaign(t, current, w)
+			replay(t, current, readFile(t, filepath.Join(w.Dir, archive)))
+		},
+		rerun: func(t *testing.T, current programs, w written) { replay(t, current, export(t, current, w.Dir)) },
 	}
 }

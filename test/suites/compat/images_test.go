@@ -35,7 +35,7 @@ volumes: {data: {}}
 func folderWithImage(t *testing.T, old programs) string {
 	t.Helper()
 	dir := t.TempDir()
-	if err := gobuild.ProgramsOf(t.Context(), old.source, dir, "./test/e2e/testdata/image/store"); err != nil {
+	if err := gobuild.ProgramsOf(t.Context(), old.source, dir, old.testFolder(t, "e2e")+"/testdata/image/store"); err != nil {
 		t.Fatal(err)
 	}
 	image := images.Image{

@@ -46,6 +46,25 @@ func decode(t *testing.T, text string) any {
 	return value
 }
 
+func encode(t *testing.T, value any) string {
+	t.Helper()
+	text, err := json.Marshal(value)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+// keySet returns the names of the fields of an object.
+func keySet(object any) set {
+	names := set{}
+	members, _ := object.(map[string]any)
+	for name := range members {
+		names[name] = true
+	}
+	return names
+}
+
 // at follows names of fields and indexes of lists. It returns nil if one is missing.
 func at(value any, path ...any) any {
 	for _, step := range path {

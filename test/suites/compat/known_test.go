@@ -14,8 +14,14 @@ import (
 func checkPrintedEntries(t *testing.T, current programs, dir string, run []string) {
 	t.Helper()
 	entries, _ := json.Marshal(at(storedSummary(t, dir), "failures", 0, "known_entries"))
-	writeFile(t, filepath.Join(dir, "known.yaml"), "known: "+string(entries))
-	args := current.campaign(t, dir, slices.Concat(run, strings.Fields("--known known.yaml --out new --output json"))...)
+	requireAccepted(t, current, dir, "known: "+string(entries), run)
+}
+
+// requireAccepted runs a campaign that fails without the given known entries.
+func requireAccepted(t *testing.T, current programs, dir, entries string, run []string) {
+	t.Helper()
+	writeFile(t, filepath.Join(dir, "known.yaml"), entries)
+	args := current.campaign(t, dir, slices.Concat(run[:1], strings.Fields("--known known.yaml --out new --output json"), run[1:])...)
 	summary := decode(t, current.output(t, dir, inconclusive, "chaosctl", args...)) // known failures leave guarantees untested
 	if got := at(summary, "failures", 0); at(got, "known") != true {
 		t.Errorf("the entries %s do not accept %v", entries, got)

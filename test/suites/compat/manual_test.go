@@ -3,6 +3,7 @@
 package compat_test
 
 import (
+	"encoding/json"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -10,13 +11,25 @@ import (
 	"testing"
 )
 
+func manualSample() sample {
+	write := func(t *testing.T, old programs) written {
+		w := newWritten(t.TempDir())
+		w.keepValue(t, "commands", manualCommands(t, old.source))
+		return w
+	}
+	return sample{name: "manual", write: write, open: checkManual}
+}
+
 // checkManual looks for each command and flag of the release's manual in the help of this tree. It runs none of them, because many need
 // the reader's own service. The other checks run each kind of command once.
-func checkManual(t *testing.T, old, current programs) {
-	dir := t.TempDir()
+func checkManual(t *testing.T, current programs, w written) {
+	dir := w.Dir
 	commands := parseHelp(current.wholeHelp(t, dir, "chaosctl"))
 	helps := map[string]string{}
-	lines := manualCommands(t, old.source)
+	var lines [][]string
+	if err := json.Unmarshal([]byte(w.result(t, "commands").Stdout), &lines); err != nil {
+		t.Fatal(err)
+	}
 	if len(lines) < 100 {
 		t.Errorf("found only %d commands in the manual", len(lines))
 	}

@@ -51,6 +51,7 @@ const patience = 4 * time.Minute
 type programs struct {
 	source, bin string
 	host        *sshhosts.Host // on which they run; nil for this one
+	shared      string         // a folder of the host in which described services leave files for the test; may be empty
 }
 
 func buildPrograms(t *testing.T, source string) programs {
@@ -61,6 +62,26 @@ func buildPrograms(t *testing.T, source string) programs {
 		t.Fatal(err)
 	}
 	return p
+}
+
+// testFolder returns the path of a folder of tests in the source, such as "e2e". Its parent differs between releases.
+func (p programs) testFolder(t *testing.T, name string) string {
+	t.Helper()
+	for _, parent := range []string{"test", "test/suites", "test/services"} {
+		if exists(filepath.Join(p.source, parent, name)) {
+			return "./" + parent + "/" + name
+		}
+	}
+	t.Fatalf("%s has no folder of tests with the name %s", p.source, name)
+	return ""
+}
+
+// copyTestData copies the files of the release's end-to-end tests that match a pattern.
+func copyTestData(t *testing.T, old programs, pattern, dir string) {
+	t.Helper()
+	for _, file := range glob(t, filepath.Join(old.source, old.testFolder(t, "e2e"), "testdata"), pattern) {
+		writeFile(t, filepath.Join(dir, filepath.Base(file)), readFile(t, file))
+	}
 }
 
 // imageCache is the folder for images in the working directory.
@@ -78,6 +99,9 @@ func (p programs) command(ctx context.Context, dir, program string, args ...stri
 		return strings.HasPrefix(variable, "AI_MEMORY_") || strings.HasPrefix(variable, "GITHUB_") || strings.HasPrefix(variable, "CHAOSCTL_")
 	}), "AI_MEMORY_NO_CONFIG=1", "AI_MEMORY_AGENT_ID=ann", "CHAOSCTL_ENGINE_PASSWORD="+enginePassword, "XDG_STATE_HOME="+dir,
 		"CHAOSCTL_IMAGE_CACHE="+filepath.Join(dir, imageCache))
+	if p.shared != "" {
+		cmd.Env = append(cmd.Env, "CHAOSCTL_SHARE="+p.shared)
+	}
 	return cmd
 }
 

@@ -14,9 +14,7 @@ import (
 func describeNotes(t *testing.T, old programs) string {
 	t.Helper()
 	dir := t.TempDir()
-	for _, file := range glob(t, old.source, "test/e2e/testdata/notes*.*") {
-		writeFile(t, filepath.Join(dir, filepath.Base(file)), readFile(t, file))
-	}
+	copyTestData(t, old, "notes*.*", dir)
 	return dir
 }
 

@@ -29,12 +29,27 @@ func requireSameFailureInReplay(t *testing.T, current programs, dir string) {
 	}
 }
 
-// checkGuiltyRequest requires that a failure keeps its request, and that its entry accepts no failure at another one.
-func checkGuiltyRequest(t *testing.T, old, current programs) {
-	dir := describeTill(t, till)
-	run := []string{"run", "--system", "till.yaml", "--fault", `drop_acks(request="POST /charges/*",count=1,for=10s) with(burst=4)`}
-	old.record(t, dir, failed, run...)
-	requireSameFailures(t, current, dir, "signature", "title", "request", "known_entries")
+func runGuiltyRequest() []string {
+	return []string{"run", "--system", "till.yaml", "--fault", `drop_acks(request="POST /charges/*",count=1,for=10s) with(burst=4)`}
+}
+
+// guiltyRequestSample requires that a failure keeps its request, and that its entry accepts no failure at another one.
+func guiltyRequestSample() sample {
+	write := func(t *testing.T, old programs) written {
+		dir := describeTill(t, till)
+		old.record(t, dir, failed, runGuiltyRequest()...)
+		return keepCampaign(t, old, dir, failed)
+	}
+	open := func(t *testing.T, current programs, w written) {
+		openCampaign(t, current, w)
+		requireSameFailures(t, current, w.Dir, "signature", "title", "request", "known_entries")
+	}
+	return sample{"guilty_request", write, open, repeatGuiltyRequest}
+}
+
+func repeatGuiltyRequest(t *testing.T, current programs, w written) {
+	dir := w.Dir
+	run := runGuiltyRequest()
 	if file := copyReproducer(t, dir); !strings.Contains(file, "shop → bank: POST /charges/*") {
 		t.Fatalf("the reproducer does not name its request:\n%s", file)
 	}

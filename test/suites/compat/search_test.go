@@ -59,12 +59,19 @@ func checkProfile(t *testing.T, old, current programs) {
 	}
 }
 
-// checkChain opens and replays a cycle whose rounds follow each other without settling.
-func checkChain(t *testing.T, old, current programs) {
-	const chain = "kill(down=20ms) then at once pause(for=300ms) then at once kill(down=20ms) with(burst=4)"
-	dir := describeLedger(t)
-	old.record(t, dir, passed, "run", "--system", "ledger.yaml", "--set", "habit=careful", "--settle-timeout", "3s", "--schedule", chain)
-	checkFolder(t, old, current, dir, passed)
+// chainSample has a cycle whose rounds follow each other without settling.
+func chainSample() sample {
+	write := func(t *testing.T, old programs) written {
+		const chain = "kill(down=20ms) then at once pause(for=300ms) then at once kill(down=20ms) with(burst=4)"
+		dir := describeLedger(t)
+		old.record(t, dir, passed, "run", "--system", "ledger.yaml", "--set", "habit=careful", "--settle-timeout", "3s", "--schedule", chain)
+		return keepCampaign(t, old, dir, passed)
+	}
+	return sample{"chains", write, openCampaign, replayChain}
+}
+
+func replayChain(t *testing.T, current programs, w written) {
+	dir := w.Dir
 	stored := pick(t, decode(t, readFile(t, filepath.Join(dir, folder, recordsFile))), "fault_spec", "verdict")
 	line, _, _ := strings.Cut(current.output(t, dir, passed, "chaosctl", "replay", folder, "--cycle", "1", "--output", "jsonl"), "\n")
 	replayed := decode(t, line)
