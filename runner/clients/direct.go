@@ -43,11 +43,7 @@ func (d Direct) Do(ctx context.Context, node int, next func(load.Call) (load.Req
 }
 
 // Locked runs a function while no call of the workload's Begin or Done runs.
-func (d Direct) Locked(do func()) {
-	d.Load.mu.Lock()
-	defer d.Load.mu.Unlock()
-	do()
-}
+func (d Direct) Locked(do func()) { d.Load.locked(do) }
 
 // Ended returns the operations that have ended since a time, in the order of their ends.
 func (d Direct) Ended(since time.Duration) []history.Operation {

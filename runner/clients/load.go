@@ -192,12 +192,21 @@ func (l *Load) perform(ctx context.Context, call load.Call, giveUp <-chan struct
 // performWith is perform with another function in place of Workload.Begin.
 func (l *Load) performWith(ctx context.Context, call load.Call, giveUp <-chan struct{}, next func(load.Call) load.Request) history.Operation {
 	l.gate.await(ctx)
-	l.mu.Lock()
-	r := l.begin(call, next(call))
-	l.performed.add()
-	l.mu.Unlock()
+	var r request
+	l.locked(func() {
+		r = l.begin(call, next(call))
+		l.performed.add()
+	})
 	r.giveUp = giveUp
 	return l.send(load.WithClient(ctx, call.Client), r)
+}
+
+// locked runs a function under mu. Each call of the workload needs that: if a panic left mu locked, the deferred calls that wait for the
+// other clients would never return, and the process would hang without a message.
+func (l *Load) locked(do func()) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	do()
 }
 
 func (l *Load) send(ctx context.Context, r request) history.Operation {

@@ -38,17 +38,19 @@ func (p *Pair) Replace(isSecond bool) {
 // lock within one process would hide a race.
 func (p *Pair) Send(ctx context.Context, name string, cue *load.Cue, isSecond bool) history.Operation {
 	b := p.bursts
-	b.mu.Lock()
-	client := b.soloClient
-	node := b.route(load.Request{}, client)
-	if isSecond {
-		client = p.second
-		node = nextNode(b.writers(), node)
-	}
-	call := b.addCall(client)
-	begun := b.config.Workload.BeginCued(name, call, cue)
-	begun.Route = load.To(node)
-	r := b.begin(call, begun)
-	b.mu.Unlock()
+	var client int
+	var r request
+	b.locked(func() {
+		client = b.soloClient
+		node := b.route(load.Request{}, client)
+		if isSecond {
+			client = p.second
+			node = nextNode(b.writers(), node)
+		}
+		call := b.addCall(client)
+		begun := b.config.Workload.BeginCued(name, call, cue)
+		begun.Route = load.To(node)
+		r = b.begin(call, begun)
+	})
 	return b.send(load.WithClient(ctx, client), r)
 }

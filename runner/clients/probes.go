@@ -11,6 +11,9 @@ import (
 	"chaosctl/runner/load"
 )
 
+// anyOperation is the name of no operation, which leaves the choice to the workload.
+const anyOperation = ""
+
 // Probes keep clients active beyond the planned operations: one client for each node writes at a low rate.
 type Probes struct {
 	load      *Load
@@ -105,22 +108,15 @@ func (l *Load) probeClient() int {
 }
 
 func (l *Load) probe(ctx context.Context, client, node int, giveUp <-chan struct{}) history.Operation {
-	l.mu.Lock()
-	call := l.addCall(client)
-	begun := l.probeBeginner()(call)
-	begun.Route = load.To(node)
-	r := l.begin(call, begun)
-	l.mu.Unlock()
+	var r request
+	l.locked(func() {
+		call := l.addCall(client)
+		begun := l.beginner(anyOperation)(call)
+		begun.Route = load.To(node)
+		r = l.begin(call, begun)
+	})
 	r.giveUp = giveUp
 	return l.send(load.WithClient(ctx, client), r)
-}
-
-// probeBeginner returns the function that begins a change beyond the planned operations.
-func (l *Load) probeBeginner() func(load.Call) load.Request {
-	if l.config.Workload.Probe == nil {
-		return l.config.Workload.Begin
-	}
-	return l.config.Workload.Probe
 }
 
 // addCall makes room for an operation beyond the planned ones. The caller holds mu.
@@ -131,10 +127,7 @@ func (l *Load) addCall(client int) load.Call {
 
 // Do runs an operation beyond the planned ones, and returns it. Calls that overlap get different clients.
 func (l *Load) Do(ctx context.Context, begun load.Request) history.Operation {
-	l.mu.Lock()
-	client := l.takeClient()
-	r := l.begin(l.addCall(client), begun)
-	l.mu.Unlock()
+	client, r := l.beginExtra(func(load.Call) load.Request { return begun })
 	defer l.releaseClient(client)
 	return l.send(load.WithClient(ctx, client), r)
 }

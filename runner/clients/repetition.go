@@ -77,9 +77,9 @@ func imitate(ctx context.Context, l *Load, op history.Operation, giveUp <-chan s
 	if l.config.Workload.Recheck == nil {
 		return
 	}
-	l.mu.Lock()
-	read, isPossible := l.config.Workload.Recheck(op)
-	l.mu.Unlock()
+	var read load.Request
+	var isPossible bool
+	l.locked(func() { read, isPossible = l.config.Workload.Recheck(op) })
 	if isPossible {
 		read.Route = load.To(op.Node)
 		l.Do(ctx, read)

@@ -69,31 +69,31 @@ func (b *Bursts) SendAgain(ctx context.Context, earlier history.Operation, isRet
 }
 
 func (b *Bursts) sendExtra(ctx context.Context, next func(load.Call) load.Request) history.Operation {
-	b.mu.Lock()
-	call := b.addCall(b.soloClient)
-	r := b.begin(call, next(call))
-	b.mu.Unlock()
+	var call load.Call
+	var r request
+	b.locked(func() {
+		call = b.addCall(b.soloClient)
+		r = b.begin(call, next(call))
+	})
 	return b.send(load.WithClient(ctx, call.Client), r)
 }
 
-// beginner returns the function that begins an operation with a name.
+// beginner returns the function that begins an operation with a name. If Workload.Operations lacks the name, the workload chooses.
+//
+// The call decides between Begin and Probe, so that no caller can ask Begin for an operation that the workload has not planned. A workload
+// with operations always uses Probe, because that draws only changes.
 func (l *Load) beginner(name string) func(load.Call) load.Request {
-	w := l.config.Workload
-	switch {
-	case slices.Contains(w.Operations, name):
-		return func(c load.Call) load.Request { return w.BeginOperation(name, c) }
-	case len(w.Operations) > 0: // unlike Begin, it draws only changes
-		return l.probeBeginner()
+	w := &l.config.Workload
+	return func(c load.Call) load.Request {
+		isPlanned := c.Index < l.config.Operations
+		switch {
+		case slices.Contains(w.Operations, name):
+			return w.BeginOperation(name, c)
+		case w.Probe == nil, isPlanned && len(w.Operations) == 0:
+			return w.Begin(c)
+		}
+		return w.Probe(c)
 	}
-	return w.Begin
-}
-
-// extraBeginner is beginner, but always begins any change if Workload.Operations lacks the name.
-func (l *Load) extraBeginner(name string) func(load.Call) load.Request {
-	if slices.Contains(l.config.Workload.Operations, name) {
-		return l.beginner(name)
-	}
-	return l.probeBeginner()
 }
 
 // beginExtra gives a further client one operation beyond the planned ones. The caller must release the client.
@@ -106,7 +106,7 @@ func (l *Load) beginExtra(begin func(load.Call) load.Request) (client int, r req
 
 // SendOne lets a further client run one operation beyond the planned ones.
 func (l *Load) SendOne(ctx context.Context, name string) history.Operation {
-	client, r := l.beginExtra(l.extraBeginner(name))
+	client, r := l.beginExtra(l.beginner(name))
 	defer l.releaseClient(client)
 	return l.send(load.WithClient(ctx, client), r)
 }
@@ -124,7 +124,7 @@ func (l *Load) SendTogether(ctx context.Context, clients int, name string) (long
 	results := make([]history.Operation, clients)
 	var running sync.WaitGroup
 	for i := range results {
-		client, r := l.beginExtra(l.extraBeginner(name))
+		client, r := l.beginExtra(l.beginner(name))
 		running.Go(func() { results[i] = l.send(load.WithClient(ctx, client), r) })
 	}
 	running.Wait()

@@ -122,10 +122,13 @@ func (p *Part) readNewest(ctx context.Context, stop <-chan struct{}, node int, r
 			return
 		}
 		pause = readerInterval * time.Duration(1+2*len(open))
-		p.mu.Lock()
-		r, ok := p.config.Workload.Recheck(history.Operation{Kind: history.Read, Namespace: p.newest.Namespace, Key: p.newest.Key})
-		written := p.newest.Returned
-		p.mu.Unlock()
+		var r load.Request
+		var ok bool
+		var written time.Duration
+		p.locked(func() {
+			r, ok = p.config.Workload.Recheck(history.Operation{Kind: history.Read, Namespace: p.newest.Namespace, Key: p.newest.Key})
+			written = p.newest.Returned
+		})
 		if readsOnce && written == lastRead {
 			continue
 		}
