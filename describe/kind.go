@@ -40,6 +40,7 @@ func kindOf(d *Definition) system.Kind {
 			Faults: c.Faults, Cycles: c.Cycles, Parallel: c.Parallel, Reuse: c.Reuse,
 		},
 		ReadTimeout:     limits.list,
+		OtherTimeouts:   limits.other,
 		Port:            s.topology.portOf,
 		OpenPorts:       s.topology.openPorts,
 		Binding:         func(node int) (system.Binding, error) { return bindingOf(d, s, node) },

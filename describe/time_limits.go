@@ -22,6 +22,7 @@ type timeLimits struct {
 	longest time.Duration // for any operation of a client, with all its steps
 	list    time.Duration // for one full read of a node; 0 for the default
 	start   time.Duration // of a node; 0 for the default
+	other   time.Duration // the sum of all timeouts, because the waits may follow each other
 }
 
 func timeLimitsOf(s *service, maxRecovery time.Duration) (l timeLimits) {
@@ -35,6 +36,7 @@ func timeLimitsOf(s *service, maxRecovery time.Duration) (l timeLimits) {
 	for _, o := range r.operations {
 		l.longest = max(l.longest, totalTimeout(o.steps, l.inherited()))
 	}
+	l.other = totalTimeout(r.all, 0) + s.redelivery + s.lockTTL
 	l.list = r.readAll.Spec().Timeout
 	if needed := max(l.longest, maxRecovery); l.list == 0 && needed > defaultListTimeout {
 		l.list = needed

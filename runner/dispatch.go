@@ -172,6 +172,9 @@ func (r *run) receive(ctx context.Context, d delivery) error {
 	case d.hasEnded:
 		return r.replace(ctx, d.from, d.next)
 	case d.from.SeedLoss:
+		if d.MissedDeadline {
+			r.end(&event.StopReason{Code: event.HarnessFailed, Message: "the control for losses has no result: " + d.Error})
+		}
 		if e, isPassedOn := r.loss.handle(d.Event); isPassedOn {
 			return r.options.Handle(e)
 		}
@@ -187,6 +190,8 @@ func (r *run) receive(ctx context.Context, d delivery) error {
 		return r.handle(d.Event)
 	case d.Type == event.ShardStopped && d.StopReason.Code == event.HealUnproven:
 		r.end(d.StopReason)
+	case d.MissedDeadline && r.options.Handle != nil: // the job only sees a cycle with an error
+		return r.options.Handle(d.Event)
 	}
 	d.from.trial.handle(d.Event)
 	return nil

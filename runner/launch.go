@@ -3,6 +3,9 @@ package runner
 import (
 	"cmp"
 	"context"
+	"fmt"
+	"os"
+	"path/filepath"
 	"time"
 
 	"chaosctl/internal/stdlib/wait"
@@ -51,6 +54,8 @@ func (l launch) relay(ctx context.Context, launcher Launcher) (next int, err err
 			}
 			next = l.Last + 1
 		case event.ShardDied:
+			e.Error += l.keepStderr(e.Stderr)
+			e.Stderr = ""
 			death = e
 		}
 		l.send(e, nil)
@@ -61,8 +66,26 @@ func (l launch) relay(ctx context.Context, launcher Launcher) (next int, err err
 	if !l.SeedLoss && next <= l.Last && (death.Error != "" || !wait.IsClosed(l.stop) && next == l.First) {
 		l.reportCrashedCycle(ctx, next, started, death)
 		next++
+	} else if death.MissedDeadline { // no record counts the error
+		l.send(event.Event{Type: event.ShardStopped, Shard: l.Index, StopReason: &event.StopReason{Code: event.HarnessFailed, Message: death.Error}}, nil)
 	}
 	return next, l.removeWork()
+}
+
+// keepStderr adds the output of a shard that died to the logs of the campaign. It returns the end of the message about that death.
+func (l launch) keepStderr(text string) string {
+	if text == "" {
+		return ""
+	}
+	name := filepath.Join(logsFolder, fmt.Sprintf("shard-%d-%s.log", l.Index, time.Now().UTC().Format("20060102T150405Z")))
+	err := os.MkdirAll(filepath.Join(l.Dir, logsFolder), 0o755)
+	if err == nil {
+		err = os.WriteFile(filepath.Join(l.Dir, name), []byte(l.Campaign.Redactor().Text(text)), 0o600)
+	}
+	if err != nil {
+		return fmt.Sprintf("; its output was not kept: %v", err)
+	}
+	return "; its output is in " + name
 }
 
 // passOnSequel follows the first record of a shard.

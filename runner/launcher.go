@@ -44,6 +44,7 @@ type ChildLauncher struct {
 func (l ChildLauncher) Launch(ctx context.Context, s Shard, stop <-chan struct{}) (<-chan event.Event, error) {
 	o := child.Options{Executable: l.Executable, Program: ShardProgram, Sandboxed: l.Sandboxed, Stop: stop, Heal: l.Heal, Janitors: s.Janitors}
 	o.Secrets = s.Campaign.Secrets
+	o.HasDeadline = true
 	if s.Campaign.HasSecrets() { // even if this process is killed
 		o.Temporary = []string{s.workDir()}
 	}
@@ -67,7 +68,9 @@ func (l ChildLauncher) Launch(ctx context.Context, s Shard, stop <-chan struct{}
 	go func() {
 		defer close(events)
 		if err := running.Events(func(e event.Event) { events <- e }); err != nil {
-			events <- event.Event{Type: event.ShardDied, Time: time.Now(), Shard: s.Index, Error: "the shard died: " + err.Error()}
+			death := running.Death("the shard died", err)
+			death.Shard = s.Index
+			events <- death
 		}
 	}()
 	return events, nil
@@ -80,6 +83,8 @@ type CrashPointRunner func(ctx context.Context, p *Plan, r *cycle.Runner, number
 func ServeShards(newPlan func(Campaign) (*Plan, error), runCrashPoints CrashPointRunner) cluster.Program {
 	return child.Task(ShardProgram, func(ctx context.Context, s Shard, parent *child.Parent) (err error) {
 		gcpace.Budget{Bytes: 96 << 20, MaxPercent: 800}.Apply() // collections take processor time from the nodes
+		heartbeat, stopHeartbeat := parent.StartHeartbeat()
+		defer stopHeartbeat()
 		s.Campaign = s.Campaign.withPaths(s.Paths)
 		s.Campaign.Secrets = parent.Secrets
 		parent.Redactor.LearnDetected(s.Campaign.Credentials())
@@ -89,7 +94,9 @@ func ServeShards(newPlan func(Campaign) (*Plan, error), runCrashPoints CrashPoin
 		if s.plan, err = newPlan(s.Campaign); err != nil {
 			return err
 		}
+		heartbeat.Allow(cycle.Patience(s.plan.Place))
 		r := s.runnerOf(s.First)
+		r.Heartbeat = heartbeat
 		longest := r.Schedule
 		for _, text := range s.Generated {
 			if other, err := schedule.Parse(s.plan.Registry.Faults, text); err != nil {
@@ -128,6 +135,7 @@ func ServeShards(newPlan func(Campaign) (*Plan, error), runCrashPoints CrashPoin
 			}
 		}
 		s.run(ctx, parent, r, runCrashPoints)
+		heartbeat.Begin("the removal of its lab")
 		err = current.Close()
 		if unhealed, ok := errors.AsType[*fault.UnhealedError](err); ok {
 			r.Emit(event.Event{Type: event.ShardStopped, StopReason: &event.StopReason{Code: event.HealUnproven, Message: unhealed.Error()}})

@@ -72,7 +72,10 @@ func (s Shard) neededJanitors(from int) []string {
 // stays as it is.
 func (s *Shard) receiveSequel(ctx context.Context, parent *child.Parent, r *cycle.Runner) {
 	var later generatedCycles
-	if err := parent.Receive(ctx, &later); err != nil || len(later.Generated) == 0 {
+	resume := r.Heartbeat.Pause()
+	err := parent.Receive(ctx, &later)
+	resume()
+	if err != nil || len(later.Generated) == 0 {
 		return
 	}
 	longer := *s

@@ -197,11 +197,13 @@ func (s Shard) workDir() string {
 	return filepath.Join(workRoot(s.Dir), fmt.Sprintf("shard-%d", s.Index))
 }
 
+const logsFolder = "logs"
+
 // logDir keeps the nodes' logs of a cycle that did not pass.
 func (s Shard) logDir(cycle int) string { return logDir(s.Dir, s.Label, cycle) }
 
 func logDir(campaignDir, label string, cycle int) string {
-	return filepath.Join(campaignDir, "logs", CycleFolder(label, cycle))
+	return filepath.Join(campaignDir, logsFolder, CycleFolder(label, cycle))
 }
 
 // CycleFolder is the name of the folders with the logs and the data of a cycle.

@@ -100,7 +100,8 @@ func TestShardStopsWhileItsLabOpens(t *testing.T) {
 		t.Fatalf("the shard died: %v", err)
 	}
 	var e event.Event
-	if err := json.Unmarshal(out.Bytes(), &e); err != nil || e.StopReason == nil || e.StopReason.Code != event.Interrupted {
+	_, afterHeartbeat, _ := bytes.Cut(out.Bytes(), []byte("\n"))
+	if err := json.Unmarshal(afterHeartbeat, &e); err != nil || e.StopReason == nil || e.StopReason.Code != event.Interrupted {
 		t.Errorf("events: %s (%v), want one that reports the interruption", &out, err)
 	}
 }

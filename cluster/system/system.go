@@ -55,6 +55,9 @@ type Kind struct {
 
 	// ReadTimeout bounds one full read of one node; 0 selects the default.
 	ReadTimeout time.Duration
+	// OtherTimeouts is the sum of all further times for which the adapter may wait, such as for a test suite. A cycle that makes no
+	// progress for several times all its limits counts as hung.
+	OtherTimeouts time.Duration
 
 	// Port returns the port on which a node answers HTTP requests, such as those of a fault file. It may be nil.
 	Port func(node int) int

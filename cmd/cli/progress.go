@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -42,13 +43,21 @@ type progress struct {
 	delays      []string          // the reasons that showDelayLocked has printed, normalized
 	lastPrint   time.Time
 	hasEstimate bool
-	stage       *event.Event // the last stage that started
+	stage       *event.Event         // the last stage that started
+	stages      map[int]runningStage // by shard
 	sweep       sweepProgress
+}
+
+// runningStage is the stage of a cycle that has not finished.
+type runningStage struct {
+	event.Event
+	began time.Time
 }
 
 func (env Env) newProgress(c runner.Campaign, quiet, verbose bool) *progress {
 	p := &progress{campaign: c, now: env.Now, verbose: verbose, out: env.Stderr, done: make(chan struct{}), lastPrint: env.Now()}
 	p.began, p.running = p.lastPrint, map[int]int{}
+	p.stages = map[int]runningStage{}
 	if env.StderrTTY {
 		p.problems = &problemAnnouncer{style: reports.Style{ASCII: !env.hasUnicode()}}
 	}
@@ -143,12 +152,16 @@ func (p *progress) handle(e event.Event) {
 	switch e.Type {
 	case event.StageStarted, event.LoadProgressed:
 		p.stage, p.running[e.Shard] = &e, e.Acked
+		p.trackStageLocked(e)
 		if p.verbose && e.Type == event.StageStarted {
 			p.printLocked(formatStage(e))
 		}
 	case event.CycleFinished:
 		p.addLocked(*e.Record)
 		delete(p.running, e.Shard)
+		if p.stages[e.Shard].Cycle <= e.Record.Cycle { // the result of a worker may come after its next cycle has begun
+			delete(p.stages, e.Shard)
+		}
 		if p.bar == nil || e.Record.Verdict == metrics.Error || e.Record.Verdict == metrics.Inconclusive {
 			p.printLocked(formatCycle(*e.Record, p.lastCycle()))
 		}
@@ -173,12 +186,34 @@ func (p *progress) handle(e event.Event) {
 		}
 	case event.RoundOverdue:
 		p.printLocked(p.formatSuspicion(e))
+	case event.ShardStopped, event.SeededLossChecked:
+		delete(p.stages, e.Shard)
 	case event.ShardDied:
+		delete(p.stages, e.Shard)
 		p.printLocked("shard_died=" + strconv.Quote(e.Error))
 	}
 	if p.bar != nil {
 		p.bar.show(p.cycles, p.describeLocked())
 	}
+}
+
+func (p *progress) trackStageLocked(e event.Event) {
+	stage, isKnown := p.stages[e.Shard]
+	if !isKnown || e.Type == event.StageStarted {
+		stage.began = p.now()
+	}
+	stage.Event = e
+	p.stages[e.Shard] = stage
+}
+
+// slowestStageLocked returns the running stage that began first. The campaign waits for that one if it seems to hang.
+func (p *progress) slowestStageLocked() (slowest runningStage, exists bool) {
+	if len(p.stages) == 0 {
+		return slowest, false
+	}
+	return slices.MinFunc(slices.Collect(maps.Values(p.stages)), func(a, b runningStage) int {
+		return cmp.Or(a.began.Compare(b.began), cmp.Compare(a.Shard, b.Shard))
+	}), true
 }
 
 // describeLocked returns the text beside the bar: how much of the sweep or of the time is over, and what is being tested.
@@ -197,7 +232,12 @@ func (p *progress) describeLocked() string {
 	if p.stage == nil {
 		return share + "starting"
 	}
-	return share + fmt.Sprintf("%s, cycle %d, %d writes", reports.PlainFault(p.stage.Fault), p.stage.Cycle, acked)
+	shown := *p.stage
+	_, isRunning := p.stages[shown.Shard]
+	if slowest, exists := p.slowestStageLocked(); exists && !isRunning {
+		shown = slowest.Event
+	}
+	return share + fmt.Sprintf("%s, cycle %d, %d writes", reports.PlainFault(shown.Fault), shown.Cycle, acked)
 }
 
 func (p *progress) formatSuspicion(e event.Event) string {
@@ -273,8 +313,8 @@ func (p *progress) printHeartbeat() {
 	if p.isTimed() {
 		line = fmt.Sprintf("alive=true cycles=%d elapsed=%v for=%v", p.cycles, p.now().Sub(p.began).Round(time.Second), p.campaign.For)
 	}
-	if p.stage != nil {
-		line += " " + formatStage(*p.stage)
+	if slowest, exists := p.slowestStageLocked(); exists {
+		line += fmt.Sprintf(" %s stage_for=%v", formatStage(slowest.Event), p.now().Sub(slowest.began).Round(time.Second))
 	}
 	p.printLocked(line)
 }

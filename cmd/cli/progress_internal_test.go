@@ -31,8 +31,9 @@ func TestProgressWithoutTerminal(t *testing.T) {
 		p := testEnv(&stderr).newProgress(campaignWith(2), false, false)
 		p.start()
 		n, bound, ms := 97, 0.9876, 12.6
-		p.handle(event.Event{Type: event.StageStarted, Fault: "pause", Cycle: 1, Stage: "load", Acked: 5})
-		p.handle(event.Event{Type: event.CycleFinished, Record: &metrics.Record{
+		p.handle(event.Event{Type: event.StageStarted, Fault: "pause", Cycle: 2, Stage: "load", Acked: 5})
+		p.handle(event.Event{Type: event.StageStarted, Shard: 1, Fault: "pause", Cycle: 1, Stage: "final_read", Acked: 80})
+		p.handle(event.Event{Type: event.CycleFinished, Shard: 1, Record: &metrics.Record{
 			Cycle: 1, Fault: "pause", OK: 97, Acked: 80, Probes: &metrics.WriteCount{Writes: 9, OK: 7}, QuorumNotMet: 3, CountNode1: &n, CountNode2: &n,
 			ConvergenceBound: &bound, ConvergeMS: map[string]*float64{"node0": &ms}, Verdict: metrics.Fail,
 			Flags: []string{"lost_acked"}, Counts: []*int{nil, new(104), new(104)},
@@ -41,7 +42,7 @@ func TestProgressWithoutTerminal(t *testing.T) {
 		p.close()
 		want := `2000-01-01T00:00:00Z campaign=c seed=000000000000005f faults=1 cycles=2
 2000-01-01T00:00:00Z cycle=1/2 fault=pause ok=97 quorum_not_met=3 fail=0 counts=-,97,97 bound=0.988 converge_ms=13 result=fail flags=lost_acked probes=7 checked=87
-2000-01-01T00:00:30Z alive=true cycles=1/2 cycle=1 fault=pause stage=load acked=5
+2000-01-01T00:00:30Z alive=true cycles=1/2 cycle=2 fault=pause stage=load acked=5 stage_for=30s
 `
 		if diff := cmp.Diff(want, stderr.String()); diff != "" {
 			t.Errorf("progress (-want +got):\n%s", diff)

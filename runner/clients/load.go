@@ -38,6 +38,8 @@ type Config struct {
 	ManualFailover bool
 	// Routing may be nil.
 	Routing *Routing
+	// Progressed is called after each operation that the cycle waits for, which is no probe or liveness check. It may be nil.
+	Progressed func()
 }
 
 // Load runs a workload.
@@ -86,6 +88,9 @@ type Part struct {
 // New prepares a load.
 func New(c Config) *Load {
 	c.Routing = cmp.Or(c.Routing, &Routing{Nodes: len(c.Nodes)})
+	if c.Progressed == nil {
+		c.Progressed = func() {}
+	}
 	l := &Load{
 		config: c, primary: c.Primary,
 		operations: make([]history.Operation, c.Operations),
@@ -209,7 +214,13 @@ func (l *Load) locked(do func()) {
 	do()
 }
 
+// send runs an operation that counts as progress.
 func (l *Load) send(ctx context.Context, r request) history.Operation {
+	defer l.config.Progressed()
+	return l.exchange(ctx, r)
+}
+
+func (l *Load) exchange(ctx context.Context, r request) history.Operation {
 	if r = l.tracked(r); r.Kind == history.Read {
 		return l.recordResult(r, read(ctx, l, r))
 	}

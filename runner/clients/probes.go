@@ -116,7 +116,7 @@ func (l *Load) probe(ctx context.Context, client, node int, giveUp <-chan struct
 		r = l.begin(call, begun)
 	})
 	r.giveUp = giveUp
-	return l.send(load.WithClient(ctx, client), r)
+	return l.exchange(load.WithClient(ctx, client), r)
 }
 
 // addCall makes room for an operation beyond the planned ones. The caller holds mu.
@@ -127,9 +127,15 @@ func (l *Load) addCall(client int) load.Call {
 
 // Do runs an operation beyond the planned ones, and returns it. Calls that overlap get different clients.
 func (l *Load) Do(ctx context.Context, begun load.Request) history.Operation {
+	defer l.config.Progressed()
+	return l.DoInBackground(ctx, begun)
+}
+
+// DoInBackground is Do for a client that goes on until it is stopped. Its operations do not count as progress.
+func (l *Load) DoInBackground(ctx context.Context, begun load.Request) history.Operation {
 	client, r := l.beginExtra(func(load.Call) load.Request { return begun })
 	defer l.releaseClient(client)
-	return l.send(load.WithClient(ctx, client), r)
+	return l.exchange(load.WithClient(ctx, client), r)
 }
 
 // takeClient returns a client without an operation in progress. The caller holds mu.

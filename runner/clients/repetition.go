@@ -33,6 +33,7 @@ func (r Repetition) Run(ctx context.Context, l *Load) {
 		clients.Go(func() {
 			for op := range next {
 				imitate(ctx, l, op, limited.Done())
+				l.config.Progressed()
 			}
 		})
 	}

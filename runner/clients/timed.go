@@ -135,7 +135,10 @@ func (p *Part) readNewest(ctx context.Context, stop <-chan struct{}, node int, r
 		if r.Route = load.To(node); ok && len(open) < maxOpenReads && !p.gate.isClosed() {
 			lastRead = written
 			open <- struct{}{}
-			reads.Go(func() { p.Do(ctx, r); <-open })
+			reads.Go(func() {
+				p.DoInBackground(ctx, r)
+				<-open
+			})
 		}
 	}
 }

@@ -62,6 +62,8 @@ type Host struct {
 
 	Emit func(event.Event)
 	Heal *child.HealSignal // ends active faults before their time; may be nil
+	// Heartbeat gets the progress of the cycles. It may be nil.
+	Heartbeat *child.Heartbeat
 }
 
 // Series says how the cycles of a runner follow each other, and what they repeat of an earlier run.

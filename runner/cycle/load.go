@@ -122,6 +122,7 @@ func (d *loadDriver) createClients(ctx context.Context) {
 		Writers:        d.rec.history.Writers,
 		ProbeRate:      p.Settings.ProbeRate / float64(p.slowdown()),
 		Routing:        &d.routing,
+		Progressed:     p.Heartbeat.Advance,
 	}
 	if !p.hasOperations() {
 		config.ProbeRate = 0
@@ -141,7 +142,7 @@ func (d *loadDriver) startBackground(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	running.Go(func() {
-		d.workload.Background(ctx, func(r load.Request) history.Operation { return d.clients.Do(ctx, r) })
+		d.workload.Background(ctx, func(r load.Request) history.Operation { return d.clients.DoInBackground(ctx, r) })
 	})
 	d.stopBackground = func() {
 		cancel()

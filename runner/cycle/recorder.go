@@ -153,6 +153,13 @@ func (r *recorder) emit(e event.Event) {
 	e.Time = time.Now()
 	e.Fault = r.plan.Schedule.Name
 	e.Cycle = r.plan.number
+	switch e.Type {
+	case event.LoadProgressed: // a timer sends it
+	case event.StageStarted:
+		r.plan.Heartbeat.Begin(fmt.Sprintf("the stage %s of cycle %d", e.Stage, e.Cycle))
+	default:
+		r.plan.Heartbeat.Advance()
+	}
 	r.plan.Emit(e)
 }
 
@@ -199,6 +206,7 @@ func (r *recorder) stageFailed(ctx context.Context, stage string, err error) {
 }
 
 func (r *recorder) beginTeardown() {
+	r.plan.Heartbeat.Begin(fmt.Sprintf("the teardown of cycle %d", r.plan.number))
 	r.history.Stages = append(r.history.Stages, history.StageInterval{Name: "teardown", Began: r.elapsed()})
 }
 

@@ -103,7 +103,9 @@ func (r *Runner) sendLifeAgain(ctx context.Context, refused *cycle, refusals []h
 		c.load.createClients(ctx)
 		upSince := refused.nodes.upSince
 		life := liveness.Life{Requests: lifeOf(refused), Clients: c.plan.Settings.Clients(), Began: refused.rec.started.Sub(upSince)}
-		limited, cancel := context.WithTimeout(ctx, minControlTime+lifeFactor*time.Since(upSince))
+		limit := minControlTime + lifeFactor*time.Since(upSince)
+		c.plan.Heartbeat.Allow(c.plan.patience() + limit)
+		limited, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
 		c.liveness.findCauses(limited, life, refusals)
 	}

@@ -164,6 +164,7 @@ func (r *Runner) begin(number, attempt int) *cycle {
 	}
 	p := &plan{Inputs: r.Inputs, number: number, attempt: attempt, precededBy: slices.Clone(d.attempts)}
 	p.Settings = r.fittedSettings()
+	p.Heartbeat.Allow(p.patience())
 	return newCycle(p, d, &r.past)
 }
 

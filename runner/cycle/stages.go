@@ -80,6 +80,7 @@ func (c *cycle) run(ctx, stages context.Context) {
 
 // runStages runs the stages in order and stops at the first that fails.
 func (c *cycle) runStages(ctx context.Context) {
+	defer c.plan.expectPromptEnd(ctx)()
 	defer c.audit.stop()
 	defer c.drivers.stop()
 	defer func() { c.load.stopBackground() }()

@@ -34,6 +34,7 @@ const (
 	KeysRemoved       Type = "keys_removed"        // from a service that runs already; Error says why some may be left
 	ShardStopped      Type = "shard_stopped"       // before its last cycle, for StopReason
 	ShardDied         Type = "shard_died"          // without a StopReason; Error says how
+	Heartbeat         Type = "heartbeat"           // of a child with a deadline; only the watchdog of its parent sees it
 	CycleRevised      Type = "cycle_revised"       // a cycle ran on two workers, and the failed Record replaces the earlier one
 	WorkersChanged    Type = "workers_changed"     // Message says how
 	TrialFinished     Type = "trial_finished"      // a search has tried a smaller case of the failed Cycle; Message says which
@@ -61,6 +62,17 @@ type Event struct {
 	Error       string               `json:"error,omitempty"`
 	Message     string               `json:"message,omitempty"`
 	Logs        map[string][]byte    `json:"logs,omitempty"` // of the nodes by file name, if a worker ran the cycle and it did not pass
+
+	Progress       *Progress `json:"progress,omitempty"`
+	Stderr         string    `json:"stderr,omitempty"`          // of a shard that died, with the stacks of its goroutines
+	MissedDeadline bool      `json:"missed_deadline,omitempty"` // its parent has killed that shard
+}
+
+// Progress is the content of a heartbeat. Any change of it counts as progress.
+type Progress struct {
+	Steps    int           `json:"steps"`
+	Activity string        `json:"activity,omitempty"`
+	Limit    time.Duration `json:"limit,omitempty"` // for the time until the next change; 0 for none
 }
 
 // StopReason says why a shard or a campaign ended before its last cycle.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"maps"
 	"os"
 	"slices"
@@ -147,6 +146,7 @@ func (t *task) runShard(wanted context.Context) error {
 	}
 	t.store.broadcast(t.store.subject("live"), t.report(nil))
 	options := child.Options{Program: runner.ShardProgram, Sandboxed: true, Stop: wanted.Done(), Heal: &t.heal, Janitors: t.shard.Janitors}
+	options.HasDeadline = true
 	if t.known.HasSecrets() { // even if this process is killed
 		options.Temporary = []string{t.shard.Dir}
 	}
@@ -161,28 +161,26 @@ func (t *task) runShard(wanted context.Context) error {
 		return err
 	}
 	var problem error
-	death := shard.Read(func(decoder *json.Decoder) error {
-		var text json.RawMessage
-		err := decoder.Decode(&text)
-		if err == nil && problem == nil {
-			if problem = t.handle(text); problem != nil {
-				t.stop()
-			}
+	death := shard.Read(func(e event.Event, text json.RawMessage) {
+		if problem != nil {
+			return
 		}
-		return err
+		if problem = t.handle(e, text); problem != nil {
+			t.stop()
+		}
 	})
 	switch {
 	case problem != nil || death == nil:
 		return problem
+	case errors.Is(death, child.ErrMissedDeadline): // the campaign needs its dump, even if it is ending
+		t.isWithdrawn = false
 	case t.worker.folder.isDiskFull(death.Error()):
 		return death
 	case wanted.Err() != nil || strings.HasPrefix(death.Error(), "signal: killed"): // from outside, like the death of the worker
 		t.isWithdrawn = true
 		return nil //nolint:nilerr // another worker continues
 	}
-	text, err := json.Marshal(event.Event{
-		Type: event.ShardDied, Time: time.Now(), Shard: t.shard.Index, Error: fmt.Sprintf("the shard died on %s: %v", t.worker.Name, death),
-	})
+	text, err := json.Marshal(shard.Death("the shard died on "+t.worker.Name, death))
 	r := t.report(text)
 	reuse := t.shard.Campaign.Reuse
 	t.shard.Campaign = t.known // the shard could not redact its logs
@@ -193,11 +191,7 @@ func (t *task) runShard(wanted context.Context) error {
 }
 
 // handle passes on an event of the shard.
-func (t *task) handle(text json.RawMessage) (err error) {
-	var e event.Event
-	if err := json.Unmarshal(text, &e); err != nil {
-		return fmt.Errorf("read an event of the shard: %w", err)
-	}
+func (t *task) handle(e event.Event, text json.RawMessage) (err error) {
 	if slices.ContainsFunc(problemsOf(e), t.worker.folder.isDiskFull) {
 		return t.worker.folder.fullError()
 	}

@@ -19,6 +19,7 @@ import (
 	"chaosctl/cluster/sandbox"
 	"chaosctl/internal/input/secret"
 	"chaosctl/internal/linux/cgroup"
+	"chaosctl/internal/linux/procs"
 	"chaosctl/internal/linux/subid"
 	"chaosctl/internal/linux/userenv"
 	"chaosctl/runner/event"
@@ -48,6 +49,8 @@ type Options struct {
 	Files []*os.File
 	// Environment is what userenv.Load returns in a Sandboxed or Marked child. It may be nil.
 	Environment userenv.Environment
+	// HasDeadline kills a child that is stopped, or whose Heartbeat is missing or shows no progress.
+	HasDeadline bool
 }
 
 // Child is a running task.
@@ -57,6 +60,9 @@ type Child struct {
 	stderr  *cluster.Tail
 	ended   chan struct{}
 	secrets secret.Values
+
+	wholeStderr headBuffer
+	watchdog    *watchdog
 }
 
 type process interface {
@@ -72,8 +78,8 @@ func Start(ctx context.Context, o Options, task any) (*Child, error) {
 	cmd := exec.Command(o.Executable, o.Program)
 	cmd.Env = childEnv()
 	cmd.ExtraFiles = slices.Clone(o.Files)
-	c := &Child{stderr: cluster.NewTail(stderrLines), ended: make(chan struct{}), secrets: o.Secrets}
-	cmd.Stderr = c.stderr
+	c := &Child{stderr: cluster.NewTail(stderrLines), ended: make(chan struct{}), secrets: o.Secrets, watchdog: &watchdog{}}
+	cmd.Stderr = io.MultiWriter(c.stderr, &c.wholeStderr)
 	stdin, err := cmd.StdinPipe()
 	if err != nil {
 		return nil, err
@@ -101,6 +107,13 @@ func Start(ctx context.Context, o Options, task any) (*Child, error) {
 		return nil, err
 	}
 	go c.control(ctx, stdin, task, o)
+	if id, lives := procs.Identify(cmd.Process.Pid); lives && o.HasDeadline {
+		c.watchdog.states = func() []byte {
+			states, _ := procs.ThreadStates(id.PID) // without them, the child counts as idle
+			return states
+		}
+		go c.enforceDeadline(id)
+	}
 	return c, nil
 }
 
@@ -175,39 +188,46 @@ func (c *Child) control(ctx context.Context, stdin io.WriteCloser, task any, o O
 // Events passes on the child's events until it ends. It returns an error with the last lines of
 // stderr unless the child ended normally.
 func (c *Child) Events(handle func(event.Event)) error {
-	return c.Read(func(decoder *json.Decoder) error {
-		var e event.Event
-		err := decoder.Decode(&e)
-		if err == nil {
-			handle(e)
-		}
-		return err
-	})
+	return c.Read(func(e event.Event, _ json.RawMessage) { handle(e) })
 }
 
-// Read is Events for a caller that decodes each event in its own way.
-//
-// It must not be generic. Go 1.26 then disagrees between packages on whether the callback of a generic caller escapes, and the
-// linked program keeps a pointer into a stack that can move.
-func (c *Child) Read(decodeNext func(*json.Decoder) error) error {
+// Read is Events for a caller that also needs the text of each event, because the child may be of another release.
+func (c *Child) Read(handle func(event.Event, json.RawMessage)) error {
 	defer close(c.ended)
-	err := relay(c.stdout, decodeNext)
+	err := c.relay(handle)
 	if err != nil {
 		err = errors.Join(err, c.process.Kill())
 	}
-	err = errors.Join(err, c.process.Wait())
+	exit := c.process.Wait()
+	if errors.Is(err, ErrMissedDeadline) { // the last lines of its dump say nothing
+		return err
+	}
+	err = errors.Join(err, exit)
 	if lines := c.stderr.Lines(); err != nil && len(lines) > 0 {
 		return fmt.Errorf("%w: %s", err, c.secrets.Redactor().Text(strings.Join(lines, " | ")))
 	}
 	return err
 }
 
-func relay(stdout io.Reader, decodeNext func(*json.Decoder) error) error {
-	for decoder := json.NewDecoder(stdout); ; {
-		if err := decodeNext(decoder); errors.Is(err, io.EOF) {
+func (c *Child) relay(handle func(event.Event, json.RawMessage)) error {
+	for decoder := json.NewDecoder(watchedOutput{c.stdout, c.watchdog}); ; {
+		var text json.RawMessage
+		var e event.Event
+		err := decoder.Decode(&text)
+		if err == nil {
+			err = json.Unmarshal(text, &e)
+		}
+		switch {
+		case errors.Is(err, io.EOF):
 			return nil
-		} else if err != nil {
+		case errors.Is(err, ErrMissedDeadline):
+			return err
+		case err != nil:
 			return fmt.Errorf("read its events: %w", err)
+		case e.Progress != nil:
+			c.watchdog.observe(e.Progress)
+		default:
+			handle(e, text)
 		}
 	}
 }

@@ -193,6 +193,7 @@ func runChild(ctx context.Context, executable string, t Task, isolate func(*sysc
 	writer := journal.New(t.Dir) // the child cannot write it, because its overlay discards all changes
 	writer.Append(checkpoint{Report: *t.newReport()})
 	options := child.Options{Executable: executable, Program: programName, Marked: true, Stop: ctx.Done(), TempDir: t.TempDir, Isolate: isolate}
+	options.HasDeadline = true
 	process, err := child.Start(context.WithoutCancel(ctx), options, encoded.Bytes())
 	if err != nil {
 		return update{NoOverlay: fmt.Sprintf("%v: create a namespace: %v", errNoOverlay, err)}, err
@@ -206,6 +207,9 @@ func runChild(ctx context.Context, executable string, t Task, isolate func(*sysc
 			progress(last.Progress)
 		}
 	})
+	if errors.Is(err, child.ErrMissedDeadline) {
+		err = keepDump(t.Dir, process.Death("the sweep died", err))
+	}
 	if last.Report == nil {
 		err = cmp.Or(err, errors.New("the sweep has ended without a result"))
 		if stored, isStored := OpenUnfinished(t.Dir); isStored && stored.Checked > 0 {
@@ -215,11 +219,22 @@ func runChild(ctx context.Context, executable string, t Task, isolate func(*sysc
 	return last, errors.Join(err, decodeErr)
 }
 
+// keepDump stores the goroutines of a sweep that has missed its deadline, and returns its error.
+func keepDump(dir string, death event.Event) error {
+	path := filepath.Join(dir, "goroutines.log")
+	if err := os.WriteFile(path, []byte(death.Stderr), 0o600); err != nil {
+		return fmt.Errorf("%s; its output was not kept: %w", death.Error, err)
+	}
+	return fmt.Errorf("%s; its output is in %s", death.Error, path)
+}
+
 func (t Task) newReport() *Report {
 	return &Report{Report: crashplan.NewReport[Point](t.Dir), Settings: t.Public, StartedAt: time.Now().UTC(), Place: InOverlay}
 }
 
 func serve(ctx context.Context, encoded []byte, parent *child.Parent) error {
+	_, stopHeartbeat := parent.StartHeartbeat() // it needs no limit, because each run of the command has one
+	defer stopHeartbeat()
 	var t Task
 	if err := gob.NewDecoder(bytes.NewReader(encoded)).Decode(&t); err != nil {
 		return err

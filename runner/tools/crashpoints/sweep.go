@@ -121,6 +121,7 @@ func (s *sweep) writeLog(path string, crash crashnode.Crash) error {
 }
 
 func (s *sweep) emit(kind event.Type, value any) error {
+	s.runner.Heartbeat.Advance()
 	step, err := json.Marshal(secret.Fields(s.runner.Redactor, value))
 	if err == nil {
 		s.runner.Emit(event.Event{Type: kind, Step: step})
