@@ -50,7 +50,7 @@ func (w *watchdog) tick() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	isStopped := bytes.ContainsAny(states, "T")
-	sendsHeartbeats := w.progress != nil // the program that a worker gets from an earlier release does not
+	sendsHeartbeats := w.progress != nil // a worker runs the program of its coordinator, which may send none
 	if !w.isReading || !sendsHeartbeats && !isStopped {
 		return nil
 	}
