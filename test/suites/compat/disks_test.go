@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"golang.org/x/sys/unix"
+
 	"chaosctl/test/support/needs"
 )
 
@@ -43,11 +45,22 @@ func storedSummary(t *testing.T, dir string) any {
 	return decode(t, readFile(t, filepath.Join(dir, folder, "campaign-summary.json")))
 }
 
+// useAIO lets the ledger begin asynchronous I/O, which the disk model cannot follow.
+func useAIO(t *testing.T, dir string) {
+	t.Helper()
+	file := filepath.Join(dir, "ledger.py")
+	setup := fmt.Sprintf("import ctypes\nassert ctypes.CDLL(None).syscall(%d, 1, ctypes.byref(ctypes.c_ulong())) == 0\n", unix.SYS_IO_SETUP)
+	writeFile(t, file, setup+readFile(t, file))
+}
+
 // checkPowerCut replays a loss on one of the two disks. Root has the drive in the sandbox, and the model in the plain lab.
-func checkPowerCut(disk, lab string) func(*testing.T, programs, programs) {
+func checkPowerCut(r release, disk, lab string) func(*testing.T, programs, programs) {
 	return func(t *testing.T, old, current programs) {
 		needs.Disks(t)
 		dir := describeLedger(t)
+		if disk == "drive" && r.hasRaces { // such a release prefers the model also as root
+			useAIO(t, dir)
+		}
 		old.record(t, dir, failed, strings.Fields(cutLedger+" --lab "+lab)...)
 		checkFolder(t, old, current, dir, failed)
 		file := copyReproducer(t, dir)

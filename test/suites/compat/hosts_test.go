@@ -53,17 +53,23 @@ func (s attachedService) waitForNodes(t *testing.T) {
 	}
 }
 
-func checkAttach(t *testing.T, old, current programs) {
-	s := startService(t, old)
-	old.host, current.host = s.Client, s.Client
-	run := []string{"run", "--system", "service.yaml", "--ssh-config", s.Config, "--lease", "2m", "--fault", pausePeer}
-	old.record(t, s.dir, passed, append(run, "--yes")...)
-	checkFolder(t, old, current, s.dir, passed)
+// checkAttach returns the check of a campaign on an existing service, and of the consent that the release has stored for it.
+func checkAttach(r release) func(*testing.T, programs, programs) {
 	const refused = 4
-	run = append(run, "--out", "new")
-	current.record(t, s.dir, refused, run...) // the consent of these releases names no fault
-	current.record(t, s.dir, passed, append(run, "--yes")...)
-	sshhosts.Await(t, patience, s.Hosts[0].CheckClean)
+	withoutYes := refused // the consent of earlier releases names no fault
+	if r.hasRaces {
+		withoutYes = passed
+	}
+	return func(t *testing.T, old, current programs) {
+		s := startService(t, old)
+		old.host, current.host = s.Client, s.Client
+		run := []string{"run", "--system", "service.yaml", "--ssh-config", s.Config, "--lease", "2m", "--fault", pausePeer}
+		old.record(t, s.dir, passed, append(run, "--yes")...)
+		checkFolder(t, old, current, s.dir, passed)
+		current.record(t, s.dir, withoutYes, append(run, "--out", "unconfirmed")...)
+		current.record(t, s.dir, passed, append(run, "--out", "new", "--yes")...)
+		sshhosts.Await(t, patience, s.Hosts[0].CheckClean)
+	}
 }
 
 func exists(path string) bool {

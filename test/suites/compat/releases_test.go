@@ -37,7 +37,8 @@ type release struct {
 	hasRequests bool
 	// hasRoles stands for roles and guilty requests in failures, differences of databases, and the problems of commands and migrations.
 	hasRoles bool
-	// hasRaces also stands for damage that fails by default, duplicates at providers, sweeps of suites and redacted credentials.
+	// hasRaces also stands for damage that fails by default, duplicates at providers, sweeps of suites, withheld credentials,
+	// consent for each fault, and the disk model for root.
 	hasRaces bool
 	// hasStoredFiles says that testdata/releases has the files of its samples.
 	hasStoredFiles bool
@@ -92,7 +93,7 @@ func TestReleases(t *testing.T) {
 			run("transactions", isExtensible, checkHistories("append"))
 			run("queues", isExtensible, checkHistories("queue"))
 			run("recipes", isExtensible, checkRecipes)
-			run("attach", isExtensible, checkAttach)
+			run("attach", isExtensible, checkAttach(r))
 			run("journals", isExtensible, checkJournals)
 			run("workers", isExtensible, checkWorkers)
 
@@ -107,8 +108,8 @@ func TestReleases(t *testing.T) {
 
 			run("controls", r.hasChains, checkControls)
 			run("narrowed_entry", r.hasChains, checkNarrowedEntry)
-			run("drive", r.hasChains, checkPowerCut("drive", "sandbox"))
-			run("disk_model", r.hasChains, checkPowerCut("model", "plain"))
+			run("drive", r.hasChains, checkPowerCut(r, "drive", "sandbox"))
+			run("disk_model", r.hasChains, checkPowerCut(r, "model", "plain"))
 			run("recording", r.hasChains, checkRecording)
 			run("loss_in_chain", r.hasChains, checkLossInChain)
 			run("early_invariant", r.hasChains, checkEarlyInvariant)
@@ -124,7 +125,8 @@ func TestReleases(t *testing.T) {
 			run("up_go", isNewest, checkUpFromGo)
 
 			run("roles", r.hasRoles, checkRoles)
-			run("stored_credentials", r.hasRoles, checkStoredCredentials)
+			run("stored_credentials", r.hasRoles && !r.hasRaces, checkStoredCredentials)
+			run("withheld_credentials", r.hasRaces, checkWithheldCredentials)
 		})
 	}
 }

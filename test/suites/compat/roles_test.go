@@ -3,7 +3,6 @@
 package compat_test
 
 import (
-	"fmt"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -76,19 +75,4 @@ func checkRoles(t *testing.T, old, current programs) {
 	withBystander(t, filepath.Join(dir, "notes.yaml"), `audit: {external: true, command: "python3 -SB till.py careful", ready_timeout: 1m}`)
 	requireSameFailureInReplay(t, current, dir)
 	checkPrintedEntries(t, current, dir, run)
-}
-
-// checkStoredCredentials has a campaign whose release has stored its passwords. They still serve it, but are not printed.
-func checkStoredCredentials(t *testing.T, old, current programs) {
-	const inSet, inDescription = "x7Kq92ab", "Zq9xKw7v"
-	description := strings.Replace(till, "vars: {", "vars: {token: none, ", 1) + fmt.Sprintf("headers: {Authorization: %s, X-Token: '{{.Vars.token}}'}\n", inDescription)
-	dir := describeTill(t, description)
-	old.record(t, dir, passed, "run", "--system", "till.yaml", "--set", "token="+inSet, "--fault", "pause(node=shop,for=100ms)")
-	writeFile(t, filepath.Join(dir, "till.yaml"), till)
-	for _, line := range []string{"check", "replay --cycle 1", "run --resume", "verify"} {
-		printed := current.output(t, dir, passed, "chaosctl", append(strings.Fields(line), folder, "--output", "json")...)
-		if strings.Contains(printed, inSet) || strings.Contains(printed, inDescription) {
-			t.Errorf("%s prints a password:\n%.3000s", line, printed)
-		}
-	}
 }
