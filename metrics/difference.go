@@ -1,6 +1,10 @@
 package metrics
 
-import "fmt"
+import (
+	"fmt"
+	"maps"
+	"slices"
+)
 
 // DifferenceKind is the kind of an inconsistency between the stored files of a campaign.
 type DifferenceKind string
@@ -8,7 +12,7 @@ type DifferenceKind string
 // The kinds of differences.
 const (
 	VerdictChanged    DifferenceKind = "verdict_changed"    // today's checkers give another verdict
-	EvidenceDiffers   DifferenceKind = "evidence_differs"   // record and history describe different cycles
+	EvidenceDiffers   DifferenceKind = "evidence_differs"   // a record contradicts its history, or itself
 	RecordMissing     DifferenceKind = "record_missing"     // there is only a history
 	HistoryMissing    DifferenceKind = "history_missing"    // there is only a record
 	HistoryUnreadable DifferenceKind = "history_unreadable" //
@@ -51,6 +55,14 @@ func CompareRecords(stored, evaluated Record) []Difference {
 	} {
 		if field.stored != field.evaluated {
 			add(EvidenceDiffers, "%s is %d in the record and %d in the history", field.name, field.stored, field.evaluated)
+		}
+	}
+	if stored.Verdict == Pass && !stored.HasOldFormat() { // other rules may have counted other rows
+		recorded, measured := rowEvidence(stored), rowEvidence(evaluated)
+		for _, key := range slices.Sorted(maps.Keys(recorded)) {
+			if recorded[key] != measured[key] {
+				add(EvidenceDiffers, "%s is %s in the record and %s in the history", key, recorded[key], measured[key])
+			}
 		}
 	}
 	if stored.Seed != evaluated.Seed || stored.Campaign != evaluated.Campaign {

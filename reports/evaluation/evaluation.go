@@ -146,6 +146,7 @@ func (e *evaluator) readRecords(path string) {
 			e.addDifference(metrics.RecordsUnreadable, metrics.Record{}, "%s: %v", filepath.Base(reports.RecordsPath(path)), err)
 			return
 		}
+		e.Differences = append(e.Differences, metrics.Contradictions(r)...)
 		e.add(r.Verdict, e.evaluate(r), e.entriesFor(r))
 	}
 }
