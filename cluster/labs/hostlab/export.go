@@ -41,9 +41,7 @@ func (n *node) export(ctx context.Context, cmd *exec.Cmd) (c agent.Command, err 
 	if n.group != 0 {
 		c.Groups = []uint32{n.group}
 	}
-	if c.User != "" {
-		c.Groups = append(c.Groups, folderGroup)
-	}
+	c.Groups = append(c.Groups, nodesGroup)
 	texts := []*string{&c.Dir}
 	for i := range c.Args[1:] {
 		texts = append(texts, &c.Args[1+i])

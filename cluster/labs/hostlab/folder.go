@@ -57,7 +57,7 @@ func (h *host) copyPart(ctx context.Context, folder, part, copyName string) erro
 	files, err := h.listFiles(folder, part)
 	upload := h.Upload(ctx)
 	if err == nil {
-		err = upload.Add(filetree.Piece{Name: copyName, Mode: fs.ModeDir | 0o750, Group: folderGroup})
+		err = upload.Add(filetree.Piece{Name: copyName, Mode: fs.ModeDir | 0o750, Group: nodesGroup})
 	}
 	for _, file := range files {
 		if _, isTried := h.shipped[filepath.Join(folder, file)]; err == nil && !isTried && file != "." {

@@ -21,8 +21,9 @@ import (
 // hostLab implements lab.Lab and lab.Remote.
 type hostLab struct {
 	options Options
-	hosts   []*host  // each once
-	places  []*place // by node
+	hosts   []*host      // each once
+	places  []*place     // by node
+	local   *agent.Agent // guards the open ports from the users of this machine; may be nil
 	lost    <-chan struct{}
 	lose    context.CancelCauseFunc
 	cause   func() error
@@ -59,8 +60,8 @@ type place struct {
 // firstGroup is in a range that neither Debian nor systemd assigns.
 const firstGroup = 0xed01
 
-// folderGroup may read the copies of folders. Only the commands of nodes are in it.
-const folderGroup = firstGroup - 1
+// nodesGroup may read the copies of folders, and connect to the ports that have no password. Only the commands of nodes are in it.
+const nodesGroup = firstGroup - 1
 
 func open(ctx context.Context, o Options, targets []target, nodes int) (*hostLab, error) {
 	l, err := connect(ctx, o, targets, nodes)
@@ -149,6 +150,9 @@ func (l *hostLab) prepare(ctx context.Context) error {
 	if err == nil {
 		l.assignGroups(ofClients)
 		err = l.restrictOpenPorts(ctx, ofClients)
+	}
+	if err == nil {
+		err = l.keepOtherUsersOut(ctx)
 	}
 	for _, program := range l.options.Programs {
 		if err == nil {
@@ -245,7 +249,11 @@ func (l *hostLab) Err() error {
 
 // Close does not report a lost host: Err does, and that host heals itself.
 func (l *hostLab) Close() error {
-	return joined.First(l.hosts, func(_ int, h *host) error { return ignoreLoss(h.Close()) })
+	err := joined.First(l.hosts, func(_ int, h *host) error { return ignoreLoss(h.Close()) })
+	if l.local != nil { // last, because the nodes have ended by now
+		err = errors.Join(err, ignoreLoss(l.local.Close()))
+	}
+	return err
 }
 
 func ignoreLoss(err error) error {

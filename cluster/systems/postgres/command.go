@@ -39,6 +39,12 @@ func Command(ctx context.Context, dir, program string, args ...string) (*exec.Cm
 		cmd.SysProcAttr, err = runas.Imitation(ids, runas.Folders{Data: dir, Needed: []string{filepath.Dir(path)}})
 		return cmd, err
 	}
+	groups, _ := os.Getgroups() // on other hosts, one of them lets a standby reach its primary
+	for _, group := range groups {
+		if group != 0 {
+			ids.Groups = append(ids.Groups, uint32(group))
+		}
+	}
 	cmd.SysProcAttr.Credential = ids
 	return cmd, os.Chown(dir, uid, gid)
 }

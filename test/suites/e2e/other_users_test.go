@@ -93,6 +93,10 @@ func TestHostsKeepStrangersOut(t *testing.T) {
 			if got := from.Command("timeout", "3", "bash", "-c", ": </dev/tcp/"+address).Run() == nil; got != want {
 				t.Errorf("host %s connects to %s: %v", from.Name, address, got)
 			}
+			asNobody := fmt.Sprintf("setpriv --reuid %d --regid %[1]d --clear-groups timeout 1 bash -c ': </dev/tcp/%s'; echo $?", nobody, address)
+			if status := from.Run(asNobody); status != "124" {
+				t.Errorf("another user of host %s tries %s with the exit status %s, want a timeout", from.Name, address, status)
+			}
 		}
 	}
 	readable := a.Run(fmt.Sprintf(`find /var/lib/chaosctl-host/sessions/*/work -name app.sh -o -name key | while read -r file; do

@@ -39,6 +39,9 @@ type Rule struct {
 	Redirect      uint16        // above 0: outgoing TCP connections of a group go to this port of the host instead; it needs no ports
 	// Admitted limits the rule to new TCP connections from other hosts than these. Its flows need no sender.
 	Admitted []netip.Addr
+	// ExceptGroup, unless it is 0, limits the rule to new TCP connections of processes that are neither root nor in this group.
+	// Its flows must be outgoing.
+	ExceptGroup uint32
 }
 
 // Control is the SSH connection of the agent, which no rule may touch. It is zero if there is none.
@@ -110,7 +113,7 @@ func (r Rule) Lines(outgoing bool, control Control, queue uint16) []string {
 			}
 		}
 	}
-	if len(lines) > 0 && r.Admitted != nil {
+	if len(lines) > 0 && r.hasExceptions() {
 		lines = append(r.exceptions(), lines...)
 	}
 	if len(lines) == 0 || !control.Client.IsValid() || control.Client.Addr().Is4() != r.Flows[0].From.Is4() {
@@ -124,8 +127,14 @@ func (r Rule) Lines(outgoing bool, control Control, queue uint16) []string {
 		from.Addr().WithZone(""), to.Addr().WithZone(""), from.Port(), to.Port()))
 }
 
+func (r Rule) hasExceptions() bool { return r.Admitted != nil || r.ExceptGroup != 0 }
+
 func (r Rule) exceptions() []string {
-	lines := []string{"-p tcp ! --syn -j RETURN", "-i lo -j RETURN"}
+	const established = "-p tcp ! --syn -j RETURN"
+	if r.ExceptGroup != 0 {
+		return []string{established, "-m owner --uid-owner 0 -j RETURN", fmt.Sprintf("-m owner --gid-owner %d --suppl-groups -j RETURN", r.ExceptGroup)}
+	}
+	lines := []string{established, "-i lo -j RETURN"}
 	for _, address := range r.Admitted {
 		lines = append(lines, fmt.Sprintf("-s %v -j RETURN", address.WithZone("")))
 	}
@@ -133,7 +142,7 @@ func (r Rule) exceptions() []string {
 }
 
 func (r Rule) protocols() []string {
-	if r.Redirect > 0 || r.Admitted != nil {
+	if r.Redirect > 0 || r.hasExceptions() {
 		return []string{"tcp"}
 	}
 	return []string{"tcp", "udp"}
