@@ -1,9 +1,11 @@
 package metrics
 
 import (
+	"encoding/json"
 	"slices"
 	"time"
 
+	"chaosctl/internal/input/secret"
 	"chaosctl/internal/input/storedfile"
 )
 
@@ -108,6 +110,15 @@ func (b *SummaryBuilder) Add(r Record) {
 	}
 }
 
+// publicConfig leaves out the description and the arguments, because other users read the summary.
+func publicConfig(config any) any {
+	text, _ := json.Marshal(config) // without a text, nothing is split off
+	if public, written := secret.SplitStored(text); len(written) > 0 {
+		return public
+	}
+	return config
+}
+
 // Summary returns the summary of all records so far. The verdict of a fault is the worst of its cycles, and that
 // of the campaign the worst of its faults. A missing or duplicate record makes a pass inconclusive.
 func (b *SummaryBuilder) Summary(facts CampaignInfo) Summary {
@@ -126,7 +137,7 @@ func (b *SummaryBuilder) Summary(facts CampaignInfo) Summary {
 		Faults:         []FaultSummary{},
 		SeededLoss:     facts.SeededLoss,
 		LossControl:    facts.LossControl,
-		Config:         facts.Config,
+		Config:         publicConfig(facts.Config),
 		Decision:       facts.Decision,
 		Gates:          []GateResult{},
 		Weakness:       facts.Weakness,

@@ -6,17 +6,23 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 
 	"github.com/google/renameio/v2"
+
+	"chaosctl/internal/files/private"
 )
 
+// publicMode is that of the records and the summaries, which dashboards read as another user.
+const publicMode fs.FileMode = 0o644
+
 // writeJSON writes a value as indented JSON.
-func writeJSON(path string, value any) error {
+func writeJSON(path string, mode fs.FileMode, value any) error {
 	text, err := encodeJSON(value, "  ")
 	if err == nil {
-		err = writeAtomically(path, text)
+		err = writeAtomically(path, mode, text)
 	}
 	if err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
@@ -34,8 +40,8 @@ func encodeJSON(value any, indent string) ([]byte, error) {
 	return text.Bytes(), err
 }
 
-func writeAtomically(path string, content []byte) error {
-	return createAtomically(path, func(w io.Writer) error {
+func writeAtomically(path string, mode fs.FileMode, content []byte) error {
+	return createAtomically(path, mode, func(w io.Writer) error {
 		_, err := w.Write(content)
 		return err
 	})
@@ -43,12 +49,15 @@ func writeAtomically(path string, content []byte) error {
 
 // createAtomically writes a file under a temporary name, syncs it and renames it, so that path
 // never holds half a file.
-func createAtomically(path string, write func(io.Writer) error) error {
-	file, err := renameio.NewPendingFile(path, renameio.WithStaticPermissions(0o644), renameio.WithTempDir(filepath.Dir(path)))
+func createAtomically(path string, mode fs.FileMode, write func(io.Writer) error) error {
+	file, err := renameio.NewPendingFile(path, renameio.WithStaticPermissions(mode), renameio.WithTempDir(filepath.Dir(path)))
 	if err != nil {
 		return err
 	}
 	defer file.Cleanup() //nolint:errcheck // the first error matters
+	if mode != publicMode {
+		private.Give(file.Name())
+	}
 	if err := write(file); err != nil {
 		return err
 	}

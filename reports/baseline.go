@@ -18,7 +18,7 @@ type Baseline struct {
 
 // WriteBaseline stores a baseline in the folder of a campaign.
 func WriteBaseline(dir string, b Baseline) error {
-	return writeWithFormat(filepath.Join(dir, BaselineFile), b)
+	return writeWithFormat(filepath.Join(dir, BaselineFile), publicMode, b)
 }
 
 // ReadBaseline reads the baseline of a campaign.

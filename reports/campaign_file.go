@@ -4,15 +4,17 @@ import (
 	"encoding/json"
 	"fmt"
 	"path/filepath"
+
+	"chaosctl/internal/files/private"
 )
 
 // CampaignFile is the name of the file with the settings of a campaign. It is written before the
-// first cycle.
+// first cycle. It is private, because it has the description and the arguments.
 const CampaignFile = "campaign.json"
 
 // WriteCampaign writes the settings of a campaign.
 func WriteCampaign(dir string, campaign any) error {
-	return writeWithFormat(filepath.Join(dir, CampaignFile), campaign)
+	return writeWithFormat(filepath.Join(dir, CampaignFile), private.FileMode, campaign)
 }
 
 // ReadCampaign reads the settings that WriteCampaign wrote. It ignores those that the value has no field

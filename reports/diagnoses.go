@@ -15,7 +15,7 @@ type diagnosesFile struct {
 
 // WriteDiagnoses replaces the diagnoses of a campaign.
 func WriteDiagnoses(dir string, all []metrics.Diagnosis) error {
-	return writeWithFormat(filepath.Join(dir, DiagnosesFile), diagnosesFile{all})
+	return writeWithFormat(filepath.Join(dir, DiagnosesFile), publicMode, diagnosesFile{all})
 }
 
 // ReadDiagnoses returns none if the file is missing or damaged. Failures then have no cause, and none counts as known by a trial.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"io/fs"
 
 	"chaosctl/internal/input/storedfile"
 	"chaosctl/internal/stdlib/buildinfo"
@@ -17,12 +18,12 @@ const (
 )
 
 // writeWithFormat writes an object that has no fields for its schema, its format and its writer, and adds them.
-func writeWithFormat(path string, object any) error {
+func writeWithFormat(path string, mode fs.FileMode, object any) error {
 	text, err := withFormat(object)
 	if err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
 	}
-	return writeJSON(path, text)
+	return writeJSON(path, mode, text)
 }
 
 // withFormat works on the text, to keep the order of the keys. Other values than objects stay as they are.

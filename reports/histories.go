@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 
+	"chaosctl/internal/files/private"
 	"chaosctl/metrics/history"
 )
 
@@ -25,12 +26,13 @@ const historySuffix = ".hist.gz"
 // one. The label names the fault and is unique within the campaign.
 func WriteHistory(campaignDir, label string, cycle int, encoded []byte) error {
 	dir := filepath.Join(campaignDir, HistoryDir)
-	err := os.Mkdir(dir, 0o755)
+	err := os.Mkdir(dir, private.FolderMode)
 	if err == nil {
+		private.Give(dir)
 		err = syncDir(campaignDir)
 	}
 	if err == nil || errors.Is(err, fs.ErrExist) {
-		err = writeAtomically(historyPath(dir, filepath.Base(label), cycle, encoded), encoded)
+		err = writeAtomically(historyPath(dir, filepath.Base(label), cycle, encoded), private.FileMode, encoded)
 	}
 	if err != nil {
 		return fmt.Errorf("store the history of %s, cycle %d: %w", label, cycle, err)

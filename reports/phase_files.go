@@ -18,7 +18,7 @@ func PhaseFile(phase int, node string) string {
 
 // WritePhase writes the result of a phase.
 func WritePhase(dir, file string, result json.RawMessage) error {
-	return writeWithFormat(filepath.Join(dir, file), result)
+	return writeWithFormat(filepath.Join(dir, file), publicMode, result)
 }
 
 // GateSummary is the content of SummaryFile for a release gate. The summary covers all phases. Its faults and cycles are those of
@@ -33,5 +33,5 @@ func WriteGateSummary(dir string, s GateSummary) error {
 	if err := writeTotals(dir, s.Summary); err != nil {
 		return err
 	}
-	return writeWithFormat(filepath.Join(dir, SummaryFile), s)
+	return writeWithFormat(filepath.Join(dir, SummaryFile), publicMode, s)
 }

@@ -27,7 +27,7 @@ func WriteMetricsFile(path string, s metrics.Summary) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("read the previous metrics: %w", err)
 	}
-	err = createAtomically(path, func(w io.Writer) error { return writeMetrics(w, s, lastPass(previous)) })
+	err = createAtomically(path, publicMode, func(w io.Writer) error { return writeMetrics(w, s, lastPass(previous)) })
 	if err != nil {
 		return fmt.Errorf("write the metrics: %w", err)
 	}

@@ -93,7 +93,7 @@ func (f *RecordFile) Replace(r metrics.Record) error {
 	path := f.file.Name()
 	replacement, err := encodeJSON(r, "")
 	if err == nil {
-		err = createAtomically(path, func(w io.Writer) error {
+		err = createAtomically(path, publicMode, func(w io.Writer) error {
 			return copyReplacing(w, io.NewSectionReader(f.file, 0, math.MaxInt64), r, replacement)
 		})
 	}

@@ -83,7 +83,7 @@ func removeUnfinished(dir string) error {
 		return err
 	}
 	defer records.Close()
-	return createAtomically(path, func(w io.Writer) error {
+	return createAtomically(path, publicMode, func(w io.Writer) error {
 		interrupted, err := copyFinished(w, records)
 		if err != nil {
 			return fmt.Errorf("%s: %w", path, err)

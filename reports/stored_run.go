@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -124,6 +125,18 @@ type storedConfig struct {
 	Known []metrics.KnownFailure `json:"known"`
 }
 
+// withWritten completes the settings of a summary by those that only CampaignFile has, if this user can read it.
+func withWritten(config, settings json.RawMessage) json.RawMessage {
+	var all map[string]json.RawMessage
+	_, written := secret.SplitStored(settings)
+	if len(written) == 0 || json.Unmarshal(config, &all) != nil {
+		return config
+	}
+	maps.Copy(written, all)
+	completed, _ := json.Marshal(written) // it came from JSON
+	return completed
+}
+
 // readFacts reads the settings from the summary, or from CampaignFile if there is no summary yet.
 func (r *StoredRun) readFacts() error {
 	var s storedSummary
@@ -143,7 +156,7 @@ func (r *StoredRun) readFacts() error {
 		if err := json.Unmarshal(s.Config, &config); err != nil {
 			return fmt.Errorf("read the settings of %s: %w", r.Path, err)
 		}
-		r.Facts.Config = secret.PublicStored(s.Config)
+		r.Facts.Config = secret.PublicStored(withWritten(s.Config, settings))
 		r.Facts.Service = metrics.Service{Name: cmp.Or(config.System, unnamedSystem), Version: config.Version}
 	}
 	if r.recordedID = cmp.Or(string(s.CampaignID), config.ID); r.recordedID != "" {

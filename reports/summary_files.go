@@ -16,7 +16,7 @@ func WriteSummary(dir string, s metrics.Summary) error {
 	if err := writeTotals(dir, s); err != nil {
 		return err
 	}
-	return writeJSON(filepath.Join(dir, SummaryFile), s)
+	return writeJSON(filepath.Join(dir, SummaryFile), publicMode, s)
 }
 
 func writeTotals(dir string, s metrics.Summary) error {
@@ -24,7 +24,7 @@ func writeTotals(dir string, s metrics.Summary) error {
 		if f.Family != "" { // that format counts rows
 			continue
 		}
-		if err := writeJSON(filepath.Join(dir, TotalsFile(s, i)), f.LegacyTotals()); err != nil {
+		if err := writeJSON(filepath.Join(dir, TotalsFile(s, i)), publicMode, f.LegacyTotals()); err != nil {
 			return err
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"chaosctl/cluster/hosts/agent"
 	"chaosctl/cluster/hosts/attach"
 	"chaosctl/cluster/process/image"
+	"chaosctl/internal/files/private"
 	"chaosctl/internal/input/secret"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
@@ -153,4 +154,4 @@ func (c Campaign) planned() int { return c.Cycles * len(c.Faults) }
 func (c Campaign) firstAttempt() int { return max(c.Attempt, 1) }
 
 // workRoot returns the folder with the data of all running nodes of a campaign.
-func workRoot(campaignDir string) string { return filepath.Join(campaignDir, ".work") }
+func workRoot(campaignDir string) string { return filepath.Join(campaignDir, private.WorkFolder) }

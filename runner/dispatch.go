@@ -2,6 +2,7 @@ package runner
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"time"
@@ -10,6 +11,9 @@ import (
 	"chaosctl/metrics"
 	"chaosctl/runner/event"
 )
+
+// workNameLength gives 40 random bits. A longer name would leave less room for the paths of Unix sockets.
+const workNameLength = 8
 
 // delivery is an event of a try on its way to the run, or the end of that try.
 type delivery struct {
@@ -138,6 +142,7 @@ func (r *run) launchNext(ctx context.Context, s source) bool {
 	}
 	t.Index = r.launched
 	t.Dir = r.plan.Dir
+	t.WorkName = rand.Text()[:workNameLength]
 	if t.Purpose == "" && !t.SeedLoss {
 		t.Fit = r.results.fit
 	}

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"os"
 	"path/filepath"
 	"time"
 
+	"chaosctl/internal/files/private"
 	"chaosctl/internal/stdlib/wait"
 	"chaosctl/runner/event"
 )
@@ -78,9 +78,9 @@ func (l launch) keepStderr(text string) string {
 		return ""
 	}
 	name := filepath.Join(logsFolder, fmt.Sprintf("shard-%d-%s.log", l.Index, time.Now().UTC().Format("20060102T150405Z")))
-	err := os.MkdirAll(filepath.Join(l.Dir, logsFolder), 0o755)
+	err := private.MkdirAll(filepath.Join(l.Dir, logsFolder), private.FolderMode)
 	if err == nil {
-		err = os.WriteFile(filepath.Join(l.Dir, name), []byte(l.Campaign.Redactor().Text(text)), 0o600)
+		err = private.WriteFile(filepath.Join(l.Dir, name), []byte(l.Campaign.Redactor().Text(text)))
 	}
 	if err != nil {
 		return fmt.Sprintf("; its output was not kept: %v", err)

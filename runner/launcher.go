@@ -60,6 +60,9 @@ func (l ChildLauncher) Launch(ctx context.Context, s Shard, stop <-chan struct{}
 	}
 	o.Images = image.Dirs(s.Campaign.Images)
 	o.DataDir = s.workDir()
+	if err := CreateWork(s.Campaign, s.Dir); err != nil {
+		return nil, fmt.Errorf("start shard %d: %w", s.Index, err)
+	}
 	running, err := child.Start(ctx, o, s)
 	if err != nil {
 		return nil, fmt.Errorf("start shard %d: %w", s.Index, err)

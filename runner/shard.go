@@ -3,11 +3,13 @@ package runner
 import (
 	"cmp"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"time"
 
 	"chaosctl/internal/files/filetree"
+	"chaosctl/internal/files/private"
 	"chaosctl/internal/linux/subid"
 	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics"
@@ -51,6 +53,8 @@ type Shard struct {
 	EndsAtFailure bool `json:"ends_at_failure,omitempty"`
 	// DataFolder keeps the nodes' data of failed cycles. It is empty on workers, and for trials.
 	DataFolder string `json:"data_folder,omitempty"`
+	// WorkName is the name of the folder with the nodes' data. It is random, as CreateWork needs.
+	WorkName string `json:"work_name,omitempty"`
 	// OffersIDs tells PreflightProgram that the worker can give sandboxes subordinate ids.
 	OffersIDs bool `json:"offers_ids,omitempty"`
 
@@ -194,7 +198,7 @@ func idOf(r metrics.Record) cycleID {
 }
 
 func (s Shard) workDir() string {
-	return filepath.Join(workRoot(s.Dir), fmt.Sprintf("shard-%d", s.Index))
+	return filepath.Join(workRoot(s.Dir), cmp.Or(s.WorkName, fmt.Sprintf("shard-%d", s.Index)))
 }
 
 const logsFolder = "logs"
@@ -230,6 +234,16 @@ func (s Shard) crashRecord(number int, started time.Time, interrupted bool, reas
 // keepLogs keeps the node logs of a cycle whose shard died.
 func (s Shard) keepLogs(number int) error {
 	return cycle.KeepLogs(cycle.WorkDir(s.workDir(), number, s.Campaign.Reuse), s.logDir(number), s.Campaign.Redactor())
+}
+
+// CreateWork creates the folder for the data of running nodes, which other users must not read. Where nodes can have users of their own,
+// those must pass through it. It then only keeps others from listing the random names within.
+func CreateWork(c Campaign, campaignDir string) error {
+	mode := private.FolderMode
+	if os.Geteuid() == 0 || len(c.Images) > 0 {
+		mode = 0o711
+	}
+	return os.MkdirAll(workRoot(campaignDir), mode)
 }
 
 // RemoveWork removes the data that the nodes of a killed campaign left in its folder.

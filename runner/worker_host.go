@@ -11,6 +11,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/process/child"
+	"chaosctl/internal/files/private"
 	"chaosctl/internal/linux/subid"
 	"chaosctl/runner/event"
 )
@@ -99,11 +100,11 @@ func WriteLogs(campaignDir, label string, cycle int, logs map[string][]byte) err
 	dir := logDir(campaignDir, filepath.Base(label), cycle)
 	err := os.RemoveAll(dir)
 	if err == nil && len(logs) > 0 {
-		err = os.MkdirAll(dir, 0o755)
+		err = private.MkdirAll(dir, private.FolderMode)
 	}
 	for name, text := range logs {
 		if err == nil {
-			err = os.WriteFile(filepath.Join(dir, filepath.Base(name)), text, 0o644)
+			err = private.WriteFile(filepath.Join(dir, filepath.Base(name)), text)
 		}
 	}
 	if err != nil {

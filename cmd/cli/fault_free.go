@@ -18,6 +18,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/sandbox"
 	"chaosctl/cluster/system"
+	"chaosctl/internal/files/private"
 	"chaosctl/metrics"
 	"chaosctl/reports"
 	"chaosctl/runner"
@@ -219,7 +220,7 @@ func printEvidence(w io.Writer, s checksystem.Step) {
 
 // logFolder creates a folder in which this user can write, and returns its absolute path.
 func logFolder(dir string) (string, error) {
-	if err := os.MkdirAll(dir, 0o755); err != nil {
+	if err := private.MkdirAll(dir, 0o755); err != nil {
 		return "", err
 	}
 	if err := unix.Access(dir, unix.W_OK); err != nil {

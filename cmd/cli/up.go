@@ -20,6 +20,7 @@ import (
 
 	"chaosctl/cluster/hook/confine"
 	"chaosctl/internal/cli/termtext"
+	"chaosctl/internal/files/private"
 	"chaosctl/internal/stdlib/wait"
 	"chaosctl/runner"
 	"chaosctl/runner/campaign"
@@ -181,7 +182,7 @@ func upOptions(env Env, c *cli.Context) (o up.Options, err error) {
 	}
 	if c.IsSet(flagLogs) {
 		o.Logs, err = filepath.Abs(expandAll([]string{c.String(flagLogs)})[0])
-		if err := cmp.Or(err, os.MkdirAll(o.Logs, 0o755)); err != nil {
+		if err := cmp.Or(err, private.MkdirAll(o.Logs, 0o755)); err != nil {
 			return o, &failure{exitRefused, codeOutput, fmt.Errorf("--%s: %w", flagLogs, err)}
 		}
 	}

@@ -4,14 +4,19 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 
+	"chaosctl/internal/files/private"
+	"chaosctl/internal/input/bounded"
+	"chaosctl/internal/input/secret"
 	"chaosctl/reports"
 )
 
@@ -48,7 +53,7 @@ func (w *writer) copyArtifacts(c *campaign, wanted map[string]bool) (copied []ar
 		if entry.IsDir() && (isHidden || isSite(file) || entry.Name() == reports.NodeDataFolder) {
 			return fs.SkipDir
 		}
-		if isHidden || !entry.Type().IsRegular() {
+		if isHidden || !entry.Type().IsRegular() || hasArguments(name) {
 			return nil
 		}
 		in, err := reports.OpenFile(c.Dir, name)
@@ -63,12 +68,12 @@ func (w *writer) copyArtifacts(c *campaign, wanted map[string]bool) (copied []ar
 		target, content := "", io.Reader(in)
 		if shown {
 			target = filepath.Join(w.out, "runs", c.Slug, artifactsFolder, filepath.FromSlash(name))
-			if content, err = c.redaction.file(name, in); err != nil {
+			if content, err = c.redaction.file(name, withoutWritten(name, in)); err != nil {
 				c.addUnreadableArtifact(name, err)
 				return nil
 			}
 		}
-		if err := a.copy(content, target); err != nil {
+		if err := a.copy(content, target, isPrivate(entry)); err != nil {
 			return fmt.Errorf("copy %s: %w", file, err)
 		}
 		fmt.Fprintf(&sums, "%s  %s\n", a.Hash, a.Name)
@@ -85,6 +90,31 @@ func (w *writer) copyArtifacts(c *campaign, wanted map[string]bool) (copied []ar
 	return copied, others, w.writeFile(filepath.Join("runs", c.Slug, artifactsFolder, sumsFile), sums.Bytes())
 }
 
+// hasArguments reports whether a file of crash-points has a command line, its input or a disk, in which any word may be a credential.
+func hasArguments(name string) bool {
+	files := []string{"crash-points.json", "crash-points.unfinished.jsonl", "settings.json", "stdin", "recording.gob.gz"}
+	return slices.Contains(files, path.Base(name))
+}
+
+// withoutWritten leaves the description and the arguments out of the settings of a campaign, as its summary does.
+func withoutWritten(name string, in io.Reader) io.Reader {
+	if path.Base(name) != reports.CampaignFile {
+		return in
+	}
+	text, err := io.ReadAll(&bounded.Reader{In: in, What: name, Limit: maxRedacted})
+	if err != nil || !json.Valid(text) {
+		return strings.NewReader("") // the evaluation reports the damage
+	}
+	public, _ := secret.SplitStored(text)
+	return bytes.NewReader(public)
+}
+
+func isPrivate(entry fs.DirEntry) bool {
+	const readByOthers = 0o004
+	info, err := entry.Info()
+	return err != nil || info.Mode()&readByOthers == 0
+}
+
 func (c *campaign) addUnreadableArtifact(name string, err error) {
 	c.addProblem(err)
 	c.Remarks = append(c.Remarks, path.Join(c.ID, name)+" cannot be read, so that the artifacts lack it")
@@ -96,8 +126,8 @@ func isSite(dir string) bool {
 	return err == nil
 }
 
-// copy hashes a file, and copies it unless target is empty.
-func (a *artifact) copy(in io.Reader, target string) (err error) {
+// copy hashes a file, and copies it unless target is empty. The copy of a private file is private too.
+func (a *artifact) copy(in io.Reader, target string, isPrivate bool) (err error) {
 	hash := sha256.New()
 	out := io.Writer(hash)
 	var copied *os.File
@@ -105,7 +135,12 @@ func (a *artifact) copy(in io.Reader, target string) (err error) {
 		if err := os.MkdirAll(filepath.Dir(target), 0o755); err != nil {
 			return err
 		}
-		if copied, err = os.Create(target); err != nil {
+		if isPrivate {
+			copied, err = private.OpenFile(target, os.O_WRONLY|os.O_TRUNC)
+		} else {
+			copied, err = os.Create(target)
+		}
+		if err != nil {
 			return err
 		}
 		defer copied.Close()

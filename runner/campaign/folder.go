@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/gofrs/flock"
+
+	"chaosctl/internal/files/private"
 )
 
 // FolderError reports that a campaign cannot begin in its folder.
@@ -30,11 +32,14 @@ func (e *StoreError) Unwrap() error { return e.Err }
 const lockFile = ".lock"
 
 // Lock keeps other campaigns out of the output folder. It ends with the process.
-type Lock struct{ file *flock.Flock }
+type Lock struct {
+	file *flock.Flock
+	dir  string // of the campaign
+}
 
 // CreateFolder creates the folder of a new campaign and locks the output folder around it.
 func CreateFolder(dir string) (*Lock, error) {
-	lock, err := lockOutputFolder(filepath.Dir(dir))
+	lock, err := lockOutputFolder(dir)
 	if err != nil {
 		return nil, err
 	}
@@ -46,13 +51,16 @@ func CreateFolder(dir string) (*Lock, error) {
 		err = notWritable(filepath.Dir(dir), err)
 	}
 	if err != nil {
-		return nil, errors.Join(err, lock.Release())
+		return nil, errors.Join(err, lock.file.Unlock())
 	}
+	private.Give(dir)
 	return lock, nil
 }
 
-func lockOutputFolder(out string) (*Lock, error) {
-	if err := os.MkdirAll(out, 0o755); err != nil {
+// lockOutputFolder locks the folder around that of a campaign.
+func lockOutputFolder(dir string) (*Lock, error) {
+	out := filepath.Dir(dir)
+	if err := private.MkdirAll(out, 0o755); err != nil {
 		return nil, notWritable(out, err)
 	}
 	path := filepath.Join(out, lockFile)
@@ -65,15 +73,16 @@ func lockOutputFolder(out string) (*Lock, error) {
 		return nil, &FolderError{IsLocked: true, Err: fmt.Errorf(
 			"cannot start a campaign in %s: %s is running one there; wait for it or use another --out", out, lockHolder(path))}
 	}
-	lock := &Lock{file}
+	private.Give(path)
 	if err := os.WriteFile(path, fmt.Appendf(nil, "%d\n", os.Getpid()), 0o644); err != nil {
-		return nil, errors.Join(notWritable(out, err), lock.Release())
+		return nil, errors.Join(notWritable(out, err), file.Unlock())
 	}
-	return lock, nil
+	return &Lock{file, dir}, nil
 }
 
-// Release lets other campaigns use the output folder.
+// Release lets other campaigns use the output folder. The caller of sudo gets the files that were not given to it at once.
 func (l *Lock) Release() error {
+	private.GiveAll(l.dir)
 	if err := l.file.Unlock(); err != nil {
 		return fmt.Errorf("unlock the output folder: %w", err)
 	}

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/internal/files/private"
 	"chaosctl/internal/input/secret"
 	"chaosctl/reports"
 	"chaosctl/runner/reproducer"
@@ -109,7 +110,7 @@ func storeInputs(p *Plan) error {
 		}
 	}
 	text, _ := json.MarshalIndent(hashes, "", "  ") // strings
-	return os.WriteFile(file, text, 0o644)
+	return private.WriteFile(file, text)
 }
 
 // isSecretFile reports whether a file holds a secret, which could be guessed from its hash.

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/internal/files/private"
 	"chaosctl/runner"
 	"chaosctl/runner/event"
 	"chaosctl/runner/repeat"
@@ -74,7 +75,7 @@ func (f *Failure) Minimize(ctx context.Context, o MinimizeOptions) (m Minimized,
 	}
 	// The trials run beside the campaign's own files, because that may be running.
 	host := &runner.Plan{Campaign: runner.Campaign{Course: runner.Course{Parallel: o.Parallel, Elastic: o.IsElastic}, Dir: r.system.Dir + "-work"}}
-	if err := os.MkdirAll(host.Dir, 0o755); err != nil {
+	if err := private.MkdirAll(host.Dir, 0o755); err != nil {
 		return m, notWritable(filepath.Dir(host.Dir), err)
 	}
 	runErr := runner.RunJob(ctx, host, launcher, o.Stop, func(run func(*runner.Trial), stop <-chan struct{}) {

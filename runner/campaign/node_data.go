@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"slices"
 
-	"chaosctl/internal/files/keepdata"
 	"chaosctl/metrics"
 	"chaosctl/reports"
 )
@@ -57,7 +56,6 @@ func (k *dataKeeper) pin(r metrics.Record) {
 // finish takes the failures of the result.
 func (k *dataKeeper) finish(failures []metrics.Failure) error {
 	if len(k.pinned) == 0 {
-		k.giveToCaller() // a cycle that passes after all leaves an empty folder
 		return nil
 	}
 	k.pinned = nil
@@ -73,11 +71,5 @@ func (k *dataKeeper) keepOnly(failures []metrics.Failure) error {
 			delete(k.examples, e)
 		}
 	}
-	k.giveToCaller()
 	return errors.Join(errs...)
-}
-
-// giveToCaller lets the caller of sudo pack the campaign, as a CI job does. That follows each failure, because a job may kill chaosctl.
-func (k *dataKeeper) giveToCaller() {
-	keepdata.GiveToCaller(filepath.Join(k.dir, reports.NodeDataFolder))
 }

@@ -130,7 +130,7 @@ func (p *Plan) Begin() (lock *Lock, err error) {
 		return nil, err
 	}
 	if p.isStored {
-		if lock, err = lockOutputFolder(filepath.Dir(p.Dir)); err != nil {
+		if lock, err = lockOutputFolder(p.Dir); err != nil {
 			return nil, err
 		}
 		err = errors.Join(reports.PrepareResume(p.Dir), runner.RemoveWork(p.Dir))

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
+	"chaosctl/internal/files/private"
 	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics"
 	"chaosctl/metrics/failure"
@@ -193,9 +193,10 @@ func (e evidence) perTry() time.Duration {
 
 // store writes the cycles of a trial like those of a campaign, so that show, verify and replay take them.
 func (e evidence) store(dir, systemFile string, file reproducer.File) error {
-	if err := os.MkdirAll(dir, 0o755); err != nil {
+	if err := private.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
+	defer private.GiveAll(dir)
 	recordFile, err := reports.OpenRecordFile(filepath.Join(dir, reports.RecordsFile))
 	if err != nil {
 		return err

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"chaosctl/internal/files/private"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/cycle/output"
 )
@@ -53,8 +54,8 @@ func keepMergedLog(p *plan, rec *recorder, to string) error {
 	if text == "" {
 		return nil
 	}
-	if err := os.MkdirAll(to, 0o755); err != nil {
+	if err := private.MkdirAll(to, private.FolderMode); err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(to, output.MergedFile), []byte(p.Redactor.Text(text)), 0o644)
+	return private.WriteFile(filepath.Join(to, output.MergedFile), []byte(p.Redactor.Text(text)))
 }

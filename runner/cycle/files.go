@@ -2,9 +2,9 @@ package cycle
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 
+	"chaosctl/internal/files/private"
 	"chaosctl/internal/input/secret"
 )
 
@@ -24,7 +24,7 @@ func KeepLogs(workDir, to string, redactor *secret.Redactor) error {
 	if err != nil || len(logs) == 0 {
 		return err
 	}
-	if err := os.MkdirAll(to, 0o755); err != nil {
+	if err := private.MkdirAll(to, private.FolderMode); err != nil {
 		return fmt.Errorf("keep node logs: %w", err)
 	}
 	for _, log := range logs {

@@ -2,7 +2,6 @@ package reproducer
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"regexp"
 	"strconv"
@@ -11,6 +10,7 @@ import (
 	"github.com/goccy/go-yaml"
 	"github.com/google/renameio/v2"
 
+	"chaosctl/internal/files/private"
 	"chaosctl/metrics"
 	"chaosctl/metrics/failure"
 )
@@ -48,9 +48,11 @@ func quote[T ~string](value T) ([]byte, error) {
 	return []byte(strconv.Quote(text)), nil
 }
 
+// replace writes a private file, because it has the values of --set. One that the user has added to a project keeps its mode.
 func replace(path, text string) error {
-	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+	if err := private.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return err
 	}
-	return renameio.WriteFile(path, []byte(text), 0o644, renameio.IgnoreUmask(), renameio.WithTempDir(filepath.Dir(path)))
+	defer private.Give(path)
+	return renameio.WriteFile(path, []byte(text), private.FileMode, renameio.WithTempDir(filepath.Dir(path)))
 }

@@ -17,6 +17,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/sandbox"
+	"chaosctl/internal/files/private"
 	"chaosctl/internal/input/secret"
 	"chaosctl/internal/linux/cgroup"
 	"chaosctl/internal/linux/procs"
@@ -235,13 +236,13 @@ func (c *Child) relay(handle func(event.Event, json.RawMessage)) error {
 // childEnv returns an environment without the user's settings. Network tools are in sbin folders,
 // which cron does not search.
 func childEnv() []string {
-	return []string{
+	return append([]string{
 		"PATH=" + SearchPath(os.Getenv("PATH")),
 		"HOME=/nonexistent",
 		"LC_ALL=C",
 		"GOTRACEBACK=single", // the stacks of other goroutines would push a panic out of the last lines
 		userenv.ImageCacheVariable + "=" + userenv.ImageCache(),
-	}
+	}, private.Environment()...)
 }
 
 // loginEnv returns what the commands of a child need to act as the user. The child itself has all variables from package userenv.

@@ -14,6 +14,8 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"chaosctl/internal/files/private"
 )
 
 // Limits of one copy. Holes and blocks of zeros take no space, and do not count.
@@ -36,9 +38,10 @@ type file struct {
 
 // Copy copies each of some folders into a new one, under its base name. Beyond the limits it leaves out the largest files.
 func Copy(folders []string, to string) error {
-	if err := os.MkdirAll(to, 0o700); err != nil {
+	if err := private.MkdirAll(to, private.FolderMode); err != nil {
 		return err
 	}
+	defer private.GiveAll(to)
 	c := &copier{entries: maxEntries, room: MaxBytes}
 	for _, folder := range folders {
 		if info, err := os.Lstat(folder); err != nil || !info.IsDir() {

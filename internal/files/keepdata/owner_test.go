@@ -24,7 +24,6 @@ func TestOnlyTheCallerOfSudoGetsTheCopy(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	keepdata.GiveToCaller(work + "/kept")
 	for name, owner := range map[string]uint32{"/kept": 65534, "/kept/c1/node": 65534, "/kept/c1/node/row": 65534, "/foreign": 0} {
 		var got syscall.Stat_t
 		if err := syscall.Stat(work+name, &got); err != nil || got.Uid != owner || got.Mode&0o077 != 0 {

@@ -24,7 +24,7 @@ type Learner interface {
 }
 
 // Learning returns a redactor with the same secrets, to which Learn can add. It is for text from a service, so it also removes the
-// credentials that such text spells out.
+// credentials that such text spells out, and the rows that errors of databases quote.
 func (r *Redactor) Learning() *Redactor {
 	learning := &Redactor{}
 	if r != nil {

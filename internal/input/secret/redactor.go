@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"chaosctl/internal/files/private"
 	"chaosctl/internal/stdlib/each"
 )
 
@@ -66,7 +67,7 @@ func (r *Redactor) Text(text string) string {
 	if r.learned == nil {
 		return text
 	}
-	return WithoutLiterals(text, Prose)
+	return WithoutLiterals(WithoutRows(text), Prose)
 }
 
 // Error returns an error of the same kind whose message has no secret.
@@ -88,7 +89,7 @@ type redactedError struct {
 func (e *redactedError) Error() string { return e.message }
 func (e *redactedError) Unwrap() error { return e.cause }
 
-// Log moves a log of bounded size to a path, which may be its own, and redacts it. Other users can read only the result.
+// Log moves a log of bounded size to a path, which may be its own, and redacts it.
 func (r *Redactor) Log(from, to string) error {
 	content, err := os.ReadFile(from)
 	if err == nil {
@@ -97,7 +98,7 @@ func (r *Redactor) Log(from, to string) error {
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(to, []byte(r.Text(string(content))), 0o644)
+	return private.WriteFile(to, []byte(r.Text(string(content))))
 }
 
 // matcher finds the strings of a set.

@@ -3,6 +3,7 @@ package secret
 import (
 	"encoding/json"
 	"reflect"
+	"strings"
 )
 
 // storedSettings has the keys of Settings in the JSON of a campaign. All releases use them.
@@ -51,6 +52,28 @@ func EditStored(campaign json.RawMessage, edit func(Settings) Settings) json.Raw
 	_ = json.Unmarshal(changed, &all)
 	edited, _ := json.Marshal(all)
 	return edited
+}
+
+// SplitStored separates the keys of Settings from the others in the JSON of a campaign's settings. The former hold commands and their
+// arguments, in which any word may be a credential. Other JSON than an object is public as a whole.
+func SplitStored(campaign json.RawMessage) (public json.RawMessage, written map[string]json.RawMessage) {
+	var all map[string]json.RawMessage
+	if json.Unmarshal(campaign, &all) != nil {
+		return campaign, nil
+	}
+	written = map[string]json.RawMessage{}
+	for field := range reflect.TypeFor[storedSettings]().Fields() {
+		key, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+		if value, isSet := all[key]; isSet {
+			written[key] = value
+			delete(all, key)
+		}
+	}
+	if len(written) == 0 {
+		return campaign, nil
+	}
+	public, _ = json.Marshal(all) // it came from JSON
+	return public, written
 }
 
 // PublicStored returns the JSON of a campaign's settings without credentials. A stored campaign may have them.

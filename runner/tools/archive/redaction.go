@@ -128,6 +128,7 @@ func (r *redaction) text(text string, syntax secret.Syntax) string {
 	if syntax == secret.Prose {
 		redactor = r.inProse
 		words = slices.Concat(r.short, r.words)
+		text = secret.WithoutRows(text)
 	}
 	text = redactor.Text(secret.WithoutPlaceholders(text))
 	return secret.WithoutWords(secret.WithoutLiterals(text, syntax), words)

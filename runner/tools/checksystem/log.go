@@ -15,6 +15,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
+	"chaosctl/internal/files/private"
 	"chaosctl/internal/linux/privatetmp"
 	"chaosctl/metrics/history"
 )
@@ -137,7 +138,7 @@ func appendFile(to, from string) error {
 		return err
 	}
 	defer source.Close()
-	target, err := os.OpenFile(to, os.O_WRONLY|os.O_APPEND|os.O_CREATE|syscall.O_NOFOLLOW, 0o644)
+	target, err := private.OpenFile(to, os.O_WRONLY|os.O_APPEND|syscall.O_NOFOLLOW)
 	if err != nil {
 		return err
 	}

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster/hook/confine"
+	"chaosctl/internal/files/private"
 	"chaosctl/metrics"
 	"chaosctl/reports"
 	"chaosctl/runner/crashplan"
@@ -60,12 +61,16 @@ func (t *Task) Prepare(out, id string) (err error) {
 			return err
 		}
 	}
-	if err := os.MkdirAll(out, 0o755); err != nil {
+	if err := private.MkdirAll(out, 0o755); err != nil {
 		return err
 	}
 	for at := time.Now().UTC(); ; at = at.Add(time.Second) {
 		t.Dir = filepath.Join(out, cmp.Or(id, fmt.Sprintf("%s-%.4s", at.Format("20060102T150405Z"), t.Seed)))
-		if err := os.Mkdir(t.Dir, 0o755); id != "" || !errors.Is(err, fs.ErrExist) {
+		err := os.Mkdir(t.Dir, 0o755)
+		if err == nil {
+			private.Give(t.Dir)
+		}
+		if id != "" || !errors.Is(err, fs.ErrExist) {
 			return err
 		}
 	}
@@ -89,9 +94,10 @@ func (r *Report) Store() error {
 		err = errors.Join(err, json.NewEncoder(&records).Encode(record))
 	}
 	err = errors.Join(err,
-		os.WriteFile(filepath.Join(r.Dir, crashplan.ReportFile), append(text, '\n'), 0o644),
+		private.WriteFile(filepath.Join(r.Dir, crashplan.ReportFile), append(text, '\n')),
 		os.WriteFile(filepath.Join(r.Dir, reports.RecordsFile), records.Bytes(), 0o644),
 		reports.WriteSummary(r.Dir, r.Summarize()))
+	private.GiveAll(r.Dir)
 	if err != nil {
 		return err
 	}

@@ -13,7 +13,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -23,6 +22,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/hook/confine"
 	"chaosctl/cluster/process/child"
+	"chaosctl/internal/files/private"
 	"chaosctl/internal/files/workcopy"
 	"chaosctl/internal/input/secret"
 	"chaosctl/internal/linux/overlay"
@@ -166,7 +166,7 @@ var ErrCannotCopy = errors.New("cannot copy")
 func Run(ctx context.Context, executable string, t Task, progress func(Progress)) (*Report, error) {
 	advice := "run the command in a folder with only the files that it needs"
 	if len(t.Input) > 0 { // for a replay
-		if err := os.WriteFile(filepath.Join(t.Dir, inputFile), t.Input, 0o600); err != nil {
+		if err := private.WriteFile(filepath.Join(t.Dir, inputFile), t.Input); err != nil {
 			return nil, err
 		}
 	}
@@ -222,7 +222,7 @@ func runChild(ctx context.Context, executable string, t Task, isolate func(*sysc
 // keepDump stores the goroutines of a sweep that has missed its deadline, and returns its error.
 func keepDump(dir string, death event.Event) error {
 	path := filepath.Join(dir, "goroutines.log")
-	if err := os.WriteFile(path, []byte(death.Stderr), 0o600); err != nil {
+	if err := private.WriteFile(path, []byte(death.Stderr)); err != nil {
 		return fmt.Errorf("%s; its output was not kept: %w", death.Error, err)
 	}
 	return fmt.Errorf("%s; its output is in %s", death.Error, path)

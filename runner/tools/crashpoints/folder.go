@@ -15,7 +15,7 @@ import (
 
 	"chaosctl/cluster/disk/durable"
 	"chaosctl/cluster/disk/simdisk/drive"
-	"chaosctl/internal/files/keepdata"
+	"chaosctl/internal/files/private"
 	"chaosctl/internal/input/bounded"
 	"chaosctl/internal/input/secret"
 	"chaosctl/internal/input/textfile"
@@ -67,7 +67,7 @@ func writeJSON(path string, value any) error {
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(path, append(text, '\n'), 0o644)
+	return private.WriteFile(path, append(text, '\n'))
 }
 
 // Open returns the task that repeats a stored run.
@@ -91,7 +91,7 @@ func Open(dir string) (t Task, err error) {
 }
 
 // writeRecording stores nothing if the disk may hold a secret, because a disk cannot be redacted. Most applications have a password for
-// their tests, so an undeclared credential must be found on the disk. The node may have compressed it, so only the owner gets such a file.
+// their tests, so an undeclared credential must be found on the disk.
 func writeRecording(t Task, r recording) error {
 	var encoded, content bytes.Buffer
 	if err := history.Encode(&encoded, history.CycleInfo{Cycle: 1}, &r.History); err != nil {
@@ -106,15 +106,10 @@ func writeRecording(t Task, r recording) error {
 	if len(t.Campaign.SecretSources) > 0 || slices.ContainsFunc(t.Campaign.Credentials().Searched, isOnDisk) {
 		return nil
 	}
-	mode := os.FileMode(0o644)
-	if t.Campaign.HasSecrets() {
-		mode = 0o600
-	}
-	file, err := os.OpenFile(filepath.Join(t.Dir, recordingFile), os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode)
+	file, err := private.OpenFile(filepath.Join(t.Dir, recordingFile), os.O_WRONLY|os.O_TRUNC)
 	if err != nil {
 		return err
 	}
-	keepdata.GiveToCaller(file.Name())
 	packed, _ := gzip.NewWriterLevel(file, gzip.BestSpeed) // the level is valid
 	_, err = content.WriteTo(packed)
 	return errors.Join(err, packed.Close(), file.Close())

@@ -11,9 +11,11 @@ import (
 	"time"
 
 	"chaosctl/cluster/lab"
+	"chaosctl/internal/files/private"
 	"chaosctl/internal/input/secret"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
+	"chaosctl/runner"
 	"chaosctl/runner/cycle"
 	"chaosctl/runner/event"
 	"chaosctl/runner/tools/crashpoints/crashnode"
@@ -33,8 +35,10 @@ func (s *sweep) workDir(place lab.Kind) string {
 	if place.HasPrivateMounts() {
 		return "/run/chaosctl-crash-points"
 	}
-	s.ownDir = filepath.Join(s.task.Dir, ".work", "crash-points")
-	_ = os.RemoveAll(s.ownDir) // that of a killed run; the start of the node reports what remains
+	s.ownDir = filepath.Join(s.task.Dir, private.WorkFolder, "crash-points")
+	// The folder of a killed run must go first. If either step fails, the start of the node reports that.
+	_ = os.RemoveAll(s.ownDir)
+	_ = runner.CreateWork(s.task.Campaign, s.task.Dir)
 	return s.ownDir
 }
 
@@ -107,7 +111,7 @@ func (s *sweep) finish(ctx context.Context, result *cycle.Result, decisive crash
 	}
 	if len(decisive.Log) > 0 {
 		dir := s.runner.LogDir(result.Record.Cycle)
-		err = errors.Join(err, os.MkdirAll(dir, 0o755), s.writeLog(filepath.Join(dir, history.NodeName(0)+".log"), decisive))
+		err = errors.Join(err, private.MkdirAll(dir, private.FolderMode), s.writeLog(filepath.Join(dir, history.NodeName(0)+".log"), decisive))
 	}
 	if reason, isReason := errors.AsType[*event.StopReason](err); isReason {
 		result.StopReason = reason
@@ -117,7 +121,7 @@ func (s *sweep) finish(ctx context.Context, result *cycle.Result, decisive crash
 }
 
 func (s *sweep) writeLog(path string, crash crashnode.Crash) error {
-	return os.WriteFile(path, []byte(s.runner.Redactor.Text(string(crash.Log))), 0o644)
+	return private.WriteFile(path, []byte(s.runner.Redactor.Text(string(crash.Log))))
 }
 
 func (s *sweep) emit(kind event.Type, value any) error {

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"chaosctl/internal/files/private"
 	"chaosctl/reports"
 )
 
@@ -32,7 +33,7 @@ func (j *Writer) Append(step any) {
 	if j.hasFailed {
 		return
 	}
-	file, err := os.OpenFile(j.path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o644)
+	file, err := private.OpenFile(j.path, os.O_WRONLY|os.O_APPEND)
 	if err == nil {
 		err = errors.Join(json.NewEncoder(file).Encode(step), file.Close())
 	}

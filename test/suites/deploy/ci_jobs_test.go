@@ -6,6 +6,7 @@ import (
 	"bufio"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -59,7 +60,11 @@ func TestCIJobs(t *testing.T) {
 			r.shell(t, "mv regressions '"+shellCode+"'")
 			run(r, t, "regressions", map[string]string{"regressions": shellCode, "flags": "--set 'database=" + shellCode + "'"})
 			r.want(t, 0, "fixed: ")
-			r.wantArtifact(t, "runs/*/artifacts/campaign.json", shellCode)
+			settings, _ := filepath.Glob(filepath.Join(r.workspace, "chaos-results/runs/*/campaign.json"))
+			replayed, _ := filepath.Glob(filepath.Join(r.workspace, "chaos-results/runs/replays/*/campaign.json"))
+			if !slices.ContainsFunc(append(settings, replayed...), func(path string) bool { return strings.Contains(readFile(t, path), shellCode) }) {
+				t.Errorf("none of %q and %q has the value of --set:\n%s", settings, replayed, r.log)
+			}
 			r.wantArtifact(t, "*.xml", `failures="0"`)
 		})
 	}

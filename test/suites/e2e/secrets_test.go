@@ -198,7 +198,10 @@ func TestCredentialsAreReadFromTheDescriptionAgain(t *testing.T) {
 	const password = "p-" + secretCore
 	e := newEchoing(t, "env: {LOGIN:", "env: {DB_PASSWORD: "+password+", LOGIN:", "  ready_timeout:", "  init: sh -c 'echo $DB_PASSWORD | grep -qx p-Zq.*'\n  ready_timeout:")
 	e = e.withAllSources()
-	e.want(1, "run --system SYSTEM --id x --output json", "chaosctl-secret-DB_PASSWORD-value")
+	e.want(1, "run --system SYSTEM --id x --output json")
+	if settings := fileContent(t, filepath.Join(e.dir, "runs/x/campaign.json")); !bytes.Contains(settings, []byte("chaosctl-secret-DB_PASSWORD-value")) {
+		t.Errorf("the settings lack the placeholder: %s", settings)
+	}
 	e.want(1, "replay runs/x --cycle 1", "panic: [redacted]")
 	e.writeText(t, "service/echoing.yaml", "name: gone")
 	e.want(2, "replay runs/x --cycle 1", "--set DB_PASSWORD=VALUE")

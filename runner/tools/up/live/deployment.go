@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"sync"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"chaosctl/cluster/labs/sandboxlab"
 	"chaosctl/faults/proxy"
 	"chaosctl/internal/files/filetree"
+	"chaosctl/internal/files/private"
 	"chaosctl/internal/stdlib/wait"
 	"chaosctl/runner/cycle"
 	"chaosctl/runner/injection"
@@ -123,9 +123,10 @@ func (d *deployment) keepLogs(ctx context.Context) error {
 	}
 	redacted := filepath.Join(d.dir, "logs")
 	kept := filepath.Join(d.Logs, filepath.Base(d.dir))
-	if err := errors.Join(cycle.KeepLogs(d.dir, redacted, d.Redactor), os.MkdirAll(kept, 0o755)); err != nil {
+	if err := errors.Join(cycle.KeepLogs(d.dir, redacted, d.Redactor), private.MkdirAll(kept, private.FolderMode)); err != nil {
 		return err
 	}
+	defer private.GiveAll(kept)
 	return filetree.Copy(ctx, redacted, kept)
 }
 

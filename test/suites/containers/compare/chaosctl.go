@@ -58,7 +58,7 @@ func describeFailure(exit error, output string) string {
 func awaitReport(ctx context.Context, dir string) plan.Report {
 	ticks := time.Tick(100 * time.Millisecond)
 	for {
-		logs, _ := filepath.Glob(filepath.Join(dir, "runs/*/.work/shard-*/cycle-*/node*.log")) // the pattern is valid
+		logs, _ := filepath.Glob(filepath.Join(dir, "runs/*/.work/*/cycle-*/node*.log")) // the pattern is valid
 		for _, path := range logs {
 			text, _ := os.ReadFile(path) // the campaign may have removed it
 			if report := findReport(string(text)); report != nil {
