@@ -176,6 +176,7 @@ func (f *Failure) otherKnown(known []metrics.KnownFailure) []metrics.KnownFailur
 	return slices.DeleteFunc(slices.Clone(known), func(k metrics.KnownFailure) bool { return k.ID().Is(f.File.ID(), failure.AtOneRequest) })
 }
 
+// describeProgram leaves out the values of settings, because other users read the summary.
 func describeProgram(p *Plan) string {
 	text := p.Service.Name
 	if p.Definition != "" {
@@ -183,13 +184,8 @@ func describeProgram(p *Plan) string {
 	} else if p.Service.Program != "" {
 		text = p.Binary
 	}
-	credentials := p.Credentials()
 	for _, name := range slices.Sorted(maps.Keys(p.Set)) {
-		value := p.Set[name]
-		if credentials.InVar(name) {
-			value = secret.Marker
-		}
-		text += fmt.Sprintf(" --set %s=%s", name, value)
+		text += " --set " + name + "=..."
 	}
 	return text
 }

@@ -38,7 +38,7 @@ func TestReplayMasksCredentials(t *testing.T) {
 	p := &Plan{Plan: &runner.Plan{}}
 	p.Service.Name = "kv"
 	p.Set = map[string]string{"bug": "none", "dsn": "app:x@tcp(db)/app", "password": "x"}
-	const want = "kv --set bug=none --set dsn=[redacted] --set password=[redacted]"
+	const want = "kv --set bug=... --set dsn=... --set password=..."
 	if got := describeProgram(p); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}

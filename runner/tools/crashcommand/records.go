@@ -110,7 +110,7 @@ func (r *Report) record(number int, fault string, f metrics.Finding) metrics.Rec
 		Schema: metrics.Schema, Format: storedfile.Format,
 		Campaign: filepath.Base(r.Dir), Seed: r.Seed.String(), StartedAt: r.StartedAt, Attempts: 1,
 		Family: history.Commands, Cycle: number, Fault: fault, FaultSpec: fault, Verdict: f.Verdict, Findings: []metrics.Finding{f},
-		Notes: append([]string{r.Rule}, r.Notes...),
+		Notes: append([]string{r.rule("the script of --check")}, r.Notes...),
 	}
 }
 

@@ -94,7 +94,7 @@ func (r *Report) conclude() {
 	})
 	r.Checked = len(r.Points)
 	r.Reruns = r.Reruns || r.System != ""
-	r.Rule = r.rule()
+	r.Rule = r.rule(r.Check)
 	r.tally()
 	if len(r.Signals) > 0 {
 		r.note("chaosctl withheld signals for processes outside the run: %s", someOf(r.Signals))
@@ -145,11 +145,12 @@ func (r *Report) conclude() {
 	}
 }
 
-func (r *Report) rule() string {
+// rule calls the check by a name. That is its script only where other users do not read it.
+func (r *Report) rule(check string) string {
 	rule := "each file must be old, new or saved atomically, no content may get lost, modes must be right, and success means complete output"
 	switch {
 	case r.Check != "":
-		rule = "the check must pass: " + r.Check
+		rule = "the check must pass: " + check
 	case r.System != "":
 		rule = "the schema and the data must end as after an undisturbed run"
 	}

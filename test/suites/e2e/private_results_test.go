@@ -11,7 +11,8 @@ import (
 )
 
 // forgetfulStore loses its data at a kill. No list of flags knows that its last argument is a password.
-const forgetfulStore = `node:
+const forgetfulStore = `vars: {word: none}
+node:
   command: sh -c 'echo "Failing row contains (1, ann@ex""ample.com)."; exec %s example-store {{.Address}} $(mktemp -d -p {{.Dir}})' -qMade7up
 write: {request: "PUT /keys/{{.Key}}", body: "{{.Value}}"}
 read_all: GET /keys
@@ -33,7 +34,8 @@ func TestOtherUsersReadOnlyRecordsAndSummaries(t *testing.T) {
 		status int
 	}{
 		{"run --system store.yaml --fault kill --cycles 1 --writes 20 --id x", 1},
-		{"crash-points --fault kill --out runs --id y -- sh -c :>file -qMade7up", 0},
+		{"replay runs/x --cycle 1 --set word=Made7up", 1},
+		{"crash-points --fault kill --out runs --id y --check Made7up=1 -- sh -c :>file -qMade7up", 0},
 		{"report --out site runs/x runs/crash-points/y", 0},
 	} {
 		cmd := w.command(t, currentUser(), strings.Fields(step.args)...)
@@ -47,8 +49,8 @@ func TestOtherUsersReadOnlyRecordsAndSummaries(t *testing.T) {
 		script, want string
 	}{
 		{nobody, "find runs -type f -readable ! -name '.*' ! -name 'chaos-summary-*' ! -name diagnoses.json -printf '%f\\n' | sort -u", "campaign-summary.json chaos-report.jsonl"},
-		{nobody, "grep -rls Made7up runs; find site -readable -name '*.log' -o -readable -name '*.gz'", ""},
-		{caller, "grep -rl Made7up runs site | sort", "runs/crash-points/y/crash-points.json runs/x/campaign.json"},
+		{nobody, "grep -rls Made7up runs site; find site -readable -name '*.log' -o -readable -name '*.gz'", ""},
+		{caller, "grep -rl --exclude-dir replays Made7up runs site | sort", "runs/crash-points/y/crash-points.json runs/x/campaign.json"},
 		{caller, "find runs site ! -readable; grep -rl ann@example runs site; grep -h Failing runs/x/logs/*/node0.log | sort -u", "Failing row contains ([redacted])."},
 		{caller, fmt.Sprint("find runs ! -user ", caller), ""},
 	} {
