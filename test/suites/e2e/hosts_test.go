@@ -100,6 +100,7 @@ func TestSystemsOnHosts(t *testing.T) {
 	for name, args := range map[string][]string{
 		"ai-memory":   append(slices.Clone(common), "--seed-loss", "--hosts", "a,sudoer@b,c"),
 		"etcd":        append(slices.Clone(common), "--system", "etcd"),
+		"postgres":    {"run", "--cycles", "1", "--fault", "kill", "--system", "postgres"},
 		"search":      {"run", "--cycles", "3", "--writes", "100", "--seed-loss"},
 		"shared host": {"run", "--cycles", "1", "--fault", "partition(nodes=0) then drop_acks then clock_skew", "--hosts", "a,a,b"},
 	} {
