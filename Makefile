@@ -20,6 +20,9 @@ show_names = echo '$(1)'; echo ' ' $(2) | fmt -w 100
 # Tests use the same flags where they can, also in test/support/gobuild, so that Go compiles each package once.
 BUILD_FLAGS := -trimpath
 
+# Through its "replace", the module in examples/ would compile this one again. In a workspace, both share the compiled packages.
+IN_WORKSPACE := GOWORK="$(abspath .ci/examples.work)"
+
 .PHONY: build
 build: ## build static binaries of chaosctl and ai-memory in bin/
 	@CGO_ENABLED=0 go build $(BUILD_FLAGS) -o bin/ ./cmd/...

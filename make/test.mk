@@ -7,12 +7,19 @@ TAGS :=
 
 # lint includes go vet, which go test would run again for each set of flags. The timeout only ends a package that hangs: a busy machine
 # needs several times as long as an idle one.
-TEST_FLAGS = -count 1 -vet=off $(BUILD_FLAGS) -tags '$(TAGS)' -timeout 90m
+TEST_FLAGS = -vet=off $(BUILD_FLAGS) -tags '$(TAGS)' -timeout 90m
+
+# Go skips a package whose tests have passed with the same code, files and variables. It does not see what a child process reads, such
+# as a script. So -exec, which is a part of Go's key, gets a hash of all files but Go's and the manual's. Tests that build programs or
+# read the repository with tools are never skipped: they have a build tag, or the mark "//ci:cache never".
+OTHER_INPUTS = $(shell git ls-files -z --cached --others --exclude-standard -- ':!*.go' ':!*.md' | xargs -0 sha256sum 2>/dev/null | sha256sum | cut -c-16)
+cached       = -exec "env INPUTS=$(OTHER_INPUTS) $(1)"
+UNCACHED    := -count 1
 
 # gcc is for the race detector. It ignores the code of SQLite, which was translated from C and would take six times as long. By
 # default, each program with the detector sleeps for a second before it ends.
 RACE := -race -gcflags=modernc.org/...=-race=false
-RACE_EXEC := -exec "'$(abspath .ci/exec-with-race)'"
+RACE_EXEC := '$(abspath .ci/exec-with-race)'
 export GORACE := atexit_sleep_ms=0
 
 CORES = $(shell nproc)
@@ -20,7 +27,11 @@ CORES = $(shell nproc)
 # packages_with lists the packages in which a line of a test file begins with a text. An empty list would test only the root package.
 packages_with = $(or $(sort $(patsubst %/,./%,$(dir $(shell git grep --untracked -l '^$(1)' -- '*_test.go')))),$(error no test file has $(1)))
 
-# The tests of earlier releases build those releases, so they have a stage of their own: compat.
+# tested_packages_but prints the packages with tests, apart from those of packages_with.
+tested_packages_but = go list -tags '$(TAGS)' -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./... | \
+	grep -vxF $(patsubst ./%,-e chaosctl/%,$(call packages_with,$(1)))
+
+# The tests of earlier releases have a stage of their own: compat.
 E2E_PACKAGES = $(filter-out ./test/suites/compat,$(call packages_with,//go:build e2e))
 
 # Tests start Python often, and the shim of a version manager such as pyenv makes each start ten times as slow.
@@ -30,49 +41,58 @@ WITHOUT_SHIM = PATH="$$(python3 -c 'import sys; print(sys.executable)' 2>/dev/nu
 go_test = $(WITHOUT_SHIM) "$(abspath $(GOTESTSUM))" --format $(1) --hide-summary skipped \
 	--jsonfile "$(abspath bin)/test-$(@:test-%=%).jsonl" -- $(TEST_FLAGS)
 
-test test-unit test-smoke: NEEDS += ip pgrep python3 curl mke2fs
+test test-unit test-structure test-smoke: NEEDS += ip pgrep python3 curl mke2fs
 test-race-core: NEEDS += ip pgrep python3 curl mke2fs gcc
-test-e2e test-integration test-race test-sweeps compat: NEEDS += \
+test-setup test-e2e test-integration test-race test-sweeps compat: NEEDS += \
 	nft sshd sudo ip pgrep gcc python3 python3-venv python3-psycopg2 python3-psycopg python3-pytest python3-redis strace mke2fs \
 	shellcheck nodejs npm elvish fish zsh initdb pgbouncer mariadbd etcd redis-server nats-server rabbitmq-server curl prometheus systemd-analyze chromium newuidmap \
 	$(call missing_packages,grpc)
 
+# Stages that run at the same time must not install or build the same thing.
+.PHONY: test-setup
+test-setup: deps
+	@$(MAKE) --no-print-directory --jobs 2 build $(GOTESTSUM)
+
 # The campaigns of test-smoke mostly wait, so they run beside the unit tests.
 .PHONY: test
 test: deps ## run the unit tests, and a short set on real processes
-	@$(MAKE) --no-print-directory --keep-going --jobs 2 test-unit test-smoke || failed=1; \
-	.ci/count-skips bin/test-{unit,smoke}.jsonl; \
+	@$(MAKE) --no-print-directory --keep-going --jobs 2 test-smoke test-structure test-unit || failed=1; \
+	.ci/count-skips bin/test-{unit,structure,smoke}.jsonl; \
 	exit $${failed:-0}
 
 # Tests often wait for a server, so two more than there are cores keep the machine busy.
 .PHONY: test-unit
-test-unit: deps build $(GOTESTSUM) ## run only the unit tests and the Example functions, as go test ./... does
-	@CGO_ENABLED=0 $(call go_test,pkgname) -p $$(($(CORES) + 2)) -parallel 2 ./...
+test-unit: deps build $(GOTESTSUM) ## run only the unit tests and the Example functions
+	@CGO_ENABLED=0 $(call go_test,pkgname) $(call cached) -p $$(($(CORES) + 2)) -parallel 2 $$($(call tested_packages_but,//ci:cache never))
+
+.PHONY: test-structure
+test-structure: deps $(GOTESTSUM)
+	@CGO_ENABLED=0 $(call go_test,pkgname) $(UNCACHED) -parallel 2 $(call packages_with,//ci:cache never)
 
 .PHONY: test-smoke
 test-smoke: TAGS := e2e
 test-smoke: deps build $(GOTESTSUM)
-	@CGO_ENABLED=0 $(call go_test,testname) -parallel $$(($(CORES) + 1)) -run 'Smoke$$' ./test/suites/e2e
+	@CGO_ENABLED=0 $(call go_test,testname) $(UNCACHED) -parallel $$(($(CORES) + 1)) -run 'Smoke$$' ./test/suites/e2e
 
 .PHONY: test-examples
 test-examples: NEEDS += etcd
 test-examples: deps $(GOTESTSUM) ## test the module in examples/
-	@cd examples && CGO_ENABLED=0 $(call go_test,pkgname) ./...
+	@cd examples && CGO_ENABLED=0 $(IN_WORKSPACE) $(call go_test,pkgname) $(UNCACHED) ./...
 
 .PHONY: test-race-core
 test-race-core: deps build $(GOTESTSUM) ## test the packages that run cycles with the race detector
-	@CGO_ENABLED=1 $(call go_test,pkgname) $(RACE) $(RACE_EXEC) -p $$(($(CORES) + 1)) -parallel 2 $(call packages_with,//ci:race always)
+	@CGO_ENABLED=1 $(call go_test,pkgname) $(RACE) $(call cached,$(RACE_EXEC)) -p $$(($(CORES) + 1)) -parallel 2 $(call packages_with,//ci:race always)
 
 # test/suites/e2e begins with tests that run one at a time, which leaves room for a second package.
 .PHONY: test-e2e
 test-e2e: TAGS := e2e
-test-e2e: deps build $(GOTESTSUM) $(NFPM) ## run the programs with each real part once
-	@CGO_ENABLED=0 $(call go_test,testname) -p 2 -parallel $$(($(CORES) + 2)) -skip 'Smoke$$' $(E2E_PACKAGES)
+test-e2e: deps build $(GOTESTSUM) ## run the programs with each real part once
+	@CGO_ENABLED=0 $(call go_test,testname) $(UNCACHED) -p 2 -parallel $$(($(CORES) + 2)) -skip 'Smoke$$' $(E2E_PACKAGES)
 
 .PHONY: test-integration
 test-integration: TAGS := integration
 test-integration: deps build $(GOTESTSUM) ## test the packages that need other servers, or optional parts of the kernel
-	@CGO_ENABLED=0 $(call go_test,pkgname) -p $$(($(CORES) + 1)) -parallel 2 $(call packages_with,//go:build integration)
+	@CGO_ENABLED=0 $(call go_test,pkgname) $(UNCACHED) -p $$(($(CORES) + 1)) -parallel 2 $(call packages_with,//go:build integration)
 
 .PHONY: test-site
 test-site: NEEDS := nodejs npm chromium
@@ -87,7 +107,7 @@ COMPAT :=
 .PHONY: compat
 compat: TAGS := e2e,long
 compat: deps $(GOTESTSUM) ## check that the stored files of each release still open
-	@CGO_ENABLED=0 $(call go_test,testname) -parallel $$(($(CORES) + 2)) ./test/suites/compat $(COMPAT)
+	@CGO_ENABLED=0 $(call go_test,testname) $(UNCACHED) -parallel $$(($(CORES) + 2)) ./test/suites/compat $(COMPAT)
 
 # The targets that test-long runs. .github/workflows/ci.yml gives each a job.
 LONG_PARTS := test-sweeps compat test-race test-sdk simulate fuzz
@@ -100,16 +120,14 @@ test-long: ## run what .ci/run leaves out; LONG_PARTS selects some
 .PHONY: test-sweeps
 test-sweeps: TAGS := integration,e2e,long
 test-sweeps: deps build $(GOTESTSUM) $(NFPM)
-	@CGO_ENABLED=0 $(call go_test,testname) -p 1 -parallel 4 $(E2E_PACKAGES) $(call packages_with,//ci:race never)
+	@CGO_ENABLED=0 $(call go_test,testname) $(UNCACHED) -p 1 -parallel 4 $(E2E_PACKAGES) $(call packages_with,//ci:race never)
 
 # Run all unit and integration tests, also the long ones, with the race detector. It would compile packages without tests for nothing.
 .PHONY: test-race
 test-race: TAGS := integration,long
 test-race: deps build $(GOTESTSUM)
 	@race='$(RACE)'; type -P gcc >/dev/null || { race=; echo "test-race: gcc is missing: testing without the race detector"; }; \
-	packages="$$(go list -tags $(TAGS) -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./... | \
-		grep -vxF $(patsubst ./%,-e chaosctl/%,$(call packages_with,//ci:race never)))"; \
-	$(call go_test,pkgname) $$race $(RACE_EXEC) -p $$(($(CORES) + 1)) -parallel 2 $$packages
+	$(call go_test,pkgname) $(UNCACHED) $$race -exec "$(RACE_EXEC)" -p $$(($(CORES) + 1)) -parallel 2 $$($(call tested_packages_but,//ci:race never))
 
 # Build the TypeScript SDK and test it against a real server.
 .PHONY: test-sdk
@@ -125,4 +143,4 @@ SIMULATE := -seeds 25000
 .PHONY: simulate
 simulate: TAGS := integration,long
 simulate:
-	@CGO_ENABLED=0 go test $(TEST_FLAGS) -timeout 24h ./server/internal/replication/simulation -run 'TestHistories$$' -v $(SIMULATE)
+	@CGO_ENABLED=0 go test $(TEST_FLAGS) $(UNCACHED) -timeout 24h ./server/internal/replication/simulation -run 'TestHistories$$' -v $(SIMULATE)

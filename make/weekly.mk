@@ -56,7 +56,7 @@ TRIALS := 200
 test-accidents: TAGS := e2e,long
 test-accidents: NEEDS += nft sshd ip pgrep curl systemd-analyze
 test-accidents: deps $(GOTESTSUM)
-	@CHAOSCTL_E2E_ACCIDENTS=$(TRIALS) CGO_ENABLED=0 $(GOTESTSUM) --format testname -- $(TEST_FLAGS) -parallel 4 ./test/suites/e2e -run TestAccidents
+	@CHAOSCTL_E2E_ACCIDENTS=$(TRIALS) CGO_ENABLED=0 $(GOTESTSUM) --format testname -- $(TEST_FLAGS) $(UNCACHED) -parallel 4 ./test/suites/e2e -run TestAccidents
 
 RUNTIMES := go java tokio uvloop node
 
@@ -116,14 +116,14 @@ test-protocols: deps build $(CLIENTS)/installed
 	@examples/systems/from-conda-forge mongodb 8.3.7
 	@examples/systems/from-conda-forge mysql 8.4.2
 	@PATH="$(CLIENTS)/bin:$$PATH:/usr/sbin:$$(printf '%s\n' /usr/lib/postgresql/*/bin | tail -n 1)" NODE_PATH="$(CLIENTS)/node_modules" CGO_ENABLED=0 \
-		go test $(TEST_FLAGS) -v ./test/suites/realclients
+		go test $(TEST_FLAGS) $(UNCACHED) -v ./test/suites/realclients
 
 # Install the Antithesis SDKs for Go and Python, and check that campaigns read their assertions.
 .PHONY: test-assertions
 test-assertions: TAGS := e2e
 test-assertions: NEEDS += python3 python3-venv
 test-assertions: deps
-	@CHAOSCTL_E2E_SDKS=1 CGO_ENABLED=0 go test $(TEST_FLAGS) -v ./test/suites/e2e -run 'TestServiceAssertions$$'
+	@CHAOSCTL_E2E_SDKS=1 CGO_ENABLED=0 go test $(TEST_FLAGS) $(UNCACHED) -v ./test/suites/e2e -run 'TestServiceAssertions$$'
 
 # make test-long judges the first 5,000 of these services.
 JUDGE := -seeds 200000
@@ -132,7 +132,7 @@ JUDGE := -seeds 200000
 .PHONY: test-judge
 test-judge: TAGS := long
 test-judge:
-	@GOGC=800 CGO_ENABLED=0 go test $(TEST_FLAGS) -timeout 24h ./test/suites/simservice -v $(JUDGE)
+	@GOGC=800 CGO_ENABLED=0 go test $(TEST_FLAGS) $(UNCACHED) -timeout 24h ./test/suites/simservice -v $(JUDGE)
 
 # make test-e2e runs the first few of these campaigns. For a busy host: make test-liveness LIVENESS='-seeds 20 -busy 8'.
 LIVENESS := -seeds 150
@@ -141,7 +141,7 @@ LIVENESS := -seeds 150
 .PHONY: test-liveness
 test-liveness: TAGS := e2e
 test-liveness: deps
-	@CGO_ENABLED=0 go test $(TEST_FLAGS) ./test/suites/drawnservice -v $(LIVENESS)
+	@CGO_ENABLED=0 go test $(TEST_FLAGS) $(UNCACHED) ./test/suites/drawnservice -v $(LIVENESS)
 
 # A regular expression for the files in test/bugs to replay, such as BUGS='paused|nats'. The first word of a name is its system.
 BUGS := .

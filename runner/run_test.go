@@ -15,7 +15,6 @@ import (
 
 	"chaosctl/metrics"
 	"chaosctl/runner"
-	"chaosctl/runner/catalog"
 	"chaosctl/runner/cycle"
 	"chaosctl/runner/event"
 	"chaosctl/runner/schedule"
@@ -41,12 +40,12 @@ func campaign(t *testing.T, change func(*runner.Campaign)) runner.Campaign {
 }
 
 func validate(c runner.Campaign) error {
-	_, err := catalog.Plan(catalog.Builtin(), c)
+	_, err := runner.NewPlan(registry(), c)
 	return err
 }
 
 func run(ctx context.Context, c runner.Campaign, o runner.Options) (runner.Result, error) {
-	p, err := catalog.Plan(catalog.Builtin(), c)
+	p, err := runner.NewPlan(registry(), c)
 	if err != nil {
 		return runner.Result{}, err
 	}
@@ -55,7 +54,7 @@ func run(ctx context.Context, c runner.Campaign, o runner.Options) (runner.Resul
 
 // specOf returns a schedule with all its parameters, as records have it.
 func specOf(text string) string {
-	s, err := schedule.Parse(catalog.Builtin().Faults, text)
+	s, err := schedule.Parse(registry().Faults, text)
 	if err != nil {
 		panic(err)
 	}

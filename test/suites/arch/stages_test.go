@@ -1,7 +1,11 @@
+// These tests ask git, go and make about the whole repository.
+//ci:cache never
+
 package arch_test
 
 import (
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -28,7 +32,7 @@ func TestSomeWorkflowRunsEachTestTarget(t *testing.T) {
 			t.Errorf("the weekly workflow lacks %s", part)
 		}
 	}
-	withinOthers := []string{"test-unit", "test-smoke", "test-long", "test-weekly"}
+	withinOthers := []string{"test-unit", "test-structure", "test-smoke", "test-long", "test-weekly"}
 	run := slices.Concat(withinOthers, strings.Fields(readFile(t, "../../../.ci/run")), listed("LONG_PARTS"), listed("WEEKLY_PARTS"))
 	for _, rule := range regexp.MustCompile(`(?m)^(test-[\w-]+):`).FindAllStringSubmatch(makefile, -1) {
 		if !slices.Contains(run, rule[1]) {
@@ -49,13 +53,37 @@ func readMakefiles(t *testing.T) string {
 // TestMarksAreKnown finds a misspelled mark. With it, a file would leave all stages unnoticed, or a package would lose the race detector.
 func TestMarksAreKnown(t *testing.T) {
 	t.Parallel()
-	known := []string{"//go:build integration", "//go:build e2e", "//go:build realclients", "//ci:race always", "//ci:race never"}
+	known := []string{"//go:build integration", "//go:build e2e", "//go:build realclients", "//ci:race always", "//ci:race never", uncachedMark}
 	mark := regexp.MustCompile(`(?m)^//(?:go:build|ci:).*`)
 	for _, file := range trackedFiles(t, "*_test.go") {
 		for _, line := range mark.FindAllString(readFile(t, file), -1) {
 			if !slices.Contains(known, line) {
 				t.Errorf("%s: no stage knows the mark %q: use one of %q, or needs.Long", file, line, known)
 			}
+		}
+	}
+}
+
+const uncachedMark = "//ci:cache never"
+
+// TestCacheSeesAllInputs finds unit tests that run a tool on the source. Go would skip them after a change of that source.
+func TestCacheSeesAllInputs(t *testing.T) {
+	t.Parallel()
+	runsTool := regexp.MustCompile(`gobuild\.|exec\.Command(Context)?\(.*"(go|git|make)"`)
+	isUncached := map[string]bool{}
+	var suspects []string
+	for _, file := range trackedFiles(t, "*_test.go") {
+		text := readFile(t, file)
+		if strings.Contains(text, "\n"+uncachedMark+"\n") {
+			isUncached[filepath.Dir(file)] = true
+		}
+		if runsTool.MatchString(text) && !strings.HasPrefix(text, "//go:build") && !strings.Contains(text, "\n//go:build") {
+			suspects = append(suspects, file)
+		}
+	}
+	for _, file := range suspects {
+		if !isUncached[filepath.Dir(file)] {
+			t.Errorf("%s runs go, git or make: give it a build tag, or the mark %q", file, uncachedMark)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"regexp"
 	"strings"
+	"syscall"
 	"testing"
 )
 
@@ -33,18 +34,27 @@ garbled:
 	@touch -d '+1 minute' bin/test-garbled.jsonl
 variable:
 	@test '$(TAGS)' = e2e
+sends:
+	@timeout 60 sh -c 'nice >pipe'
+receives:
+	@test "$$(timeout 60 cat pipe)" -gt "$$(nice)" || test "$$(nice)" = 19
 `
 	for stages, results := range map[string]string{
 		"good":                "pass pass",
 		"bad good":            "fail pass fail",
-		"good skips":          "pass fail fail",
+		"good skips":          "pass pass fail fail",
 		"long":                "pass pass",
-		"root":                "fail fail",
-		"garbled":             "fail fail",
+		"root":                "pass fail fail",
+		"garbled":             "pass fail fail",
 		"'variable TAGS=e2e'": "pass pass",
+
+		"good --lane receives --background sends": "pass pass pass pass",
+		"--lane bad --background":                 "fail fail",
+		"--lane --background bad":                 "fail fail",
+		"--lane --background skips":               "pass fail fail",
 	} {
 		dir := t.TempDir()
-		if err := errors.Join(os.CopyFS(dir+"/.ci", os.DirFS("../../../.ci")), os.WriteFile(dir+"/Makefile", []byte(makefile), 0o644)); err != nil {
+		if err := errors.Join(os.CopyFS(dir+"/.ci", os.DirFS("../../../.ci")), os.WriteFile(dir+"/Makefile", []byte(makefile), 0o644), syscall.Mkfifo(dir+"/pipe", 0o600)); err != nil {
 			t.Fatal(err)
 		}
 		output, err := exec.Command("sh", "-c", `CI=true bash "$0"/.ci/stages `+stages, dir).Output()
