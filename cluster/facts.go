@@ -7,6 +7,10 @@ type Facts struct {
 	IsDescribed bool
 	IsCompose   bool // the nodes are the services of a Compose file
 
+	Folder      string      // of the description
+	Allowed     []string    // the exceptions from its confinement
+	Confinement Confinement // of the newest cluster; nil in a lab without one
+
 	// The adapter has the methods for these operations, but the service does not offer them. With a persistent client, the fields
 	// are valid after Connect.
 	LacksKeys, LacksRead, LacksDelete, LacksSwap bool

@@ -11,7 +11,6 @@ import (
 	"strings"
 
 	"chaosctl/cluster/system"
-	"chaosctl/describe/internal/request"
 )
 
 // bindings derives from the templates of a description how its nodes can share the network of one host. The lab checks the sockets
@@ -68,17 +67,11 @@ func (b bindings) checkService() error {
 	if b.resolvesNames || regexp.MustCompile(nameAsHost).MatchString(b.text) {
 		return errors.New("the host names of its nodes do not resolve on the network of this host: use {{.Address}} and {{.Peers}}")
 	}
-	if address := regexp.MustCompile(`(localhost|\b127(\.\d+){3}|\[::1\]):[1-9]\d*`).FindString(b.text); address != "" {
-		return fmt.Errorf("on the network of this host, %s may be another program: use {{.Host}} in the description", address)
-	}
 	return nil
 }
 
 func (b bindings) of(node int) (system.Binding, error) {
 	n, path := b.topology.node(node)
-	if err := checkFileEnvOnHost(n, path); err != nil {
-		return system.Binding{}, err
-	}
 	if n.User != "" && !n.hasSystemUser {
 		if _, ids, err := findUser(n.User); err != nil || int(ids.Uid) != os.Geteuid() {
 			return system.Binding{}, fmt.Errorf("%s.user: the nodes can only run as the user of chaosctl: remove the key, or run chaosctl as %s", path, n.User)
@@ -92,10 +85,6 @@ func (b bindings) of(node int) (system.Binding, error) {
 		Socket: n.privacy.socket, OtherSockets: n.privacy.otherSockets, TLS: n.privacy.tls, KeyedOffsets: n.privacy.keyedOffsets,
 		IsMySQL: n.system == mySQLSystem || n.system == mariaDBSystem,
 	}
-	if slices.ContainsFunc(b.requests.all, b.mayUseLocalhost) {
-		binding.LocalhostPorts = append([]int{n.Port}, binding.OtherPorts...) // tools such as redis-cli connect there by default
-	}
-	binding.LocalhostPorts = append(binding.LocalhostPorts, b.foreignPorts()...)
 	if n.hasNoPort {
 		return binding, nil
 	}
@@ -117,40 +106,6 @@ func (b bindings) of(node int) (system.Binding, error) {
 		return binding, fmt.Errorf("%s: the nodes cannot share the network of this host, because %s: let each node listen on {{.Host}}", path, whyFixed)
 	}
 	return binding, nil
-}
-
-// mayUseLocalhost reports whether a request runs a program that may have a default address. The probe of an installed server names
-// its address. The tools of PostgreSQL, MySQL and RabbitMQ find it in the environment of the server's steps.
-func (b bindings) mayUseLocalhost(r *request.Request) bool {
-	for path, n := range b.topology.sections {
-		start := b.requests.starts[path]
-		if n.system != "" && r == start.ready {
-			return false
-		}
-		hasOwnEnvironment := n.system != "" && n.system != redisSystem && n.system != natsSystem
-		if hasOwnEnvironment && slices.Contains(start.all(), r) {
-			return false
-		}
-	}
-	return r.Spec().Request == ""
-}
-
-// foreignPorts returns the ports that the description names without an address, as in "-p 6379" or "DB_PORT: 5432", and that no node has.
-// A mistaken match is harmless unless a program listens there.
-func (b bindings) foreignPorts() (ports []int) {
-	var own []int
-	for node := range max(1, b.topology.roles.Size()) {
-		own = append(own, b.topology.portOf(node))
-		own = slices.AppendSeq(own, maps.Values(b.topology.ports(node)))
-	}
-	const numberAsPort = `(?i)(?:port|\s-p|localhost|127\.0\.0\.1\b)["' =:,]*([1-9]\d{1,4})\b`
-	for _, match := range regexp.MustCompile(numberAsPort).FindAllStringSubmatch(b.text, -1) {
-		port, err := strconv.ParseUint(match[1], 10, 16)
-		if err == nil && !slices.Contains(own, int(port)) {
-			ports = append(ports, int(port))
-		}
-	}
-	return ports
 }
 
 // startTemplates returns all that can tell a node where to listen.

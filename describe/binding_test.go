@@ -12,15 +12,7 @@ import (
 func bindingOfNode(t *testing.T, keys string) (system.Binding, error) {
 	t.Helper()
 	d, err := describe.Parse("name: kv\nnode: {port: 7000, "+keys+"} # {{.Hosts}} on 7000\n"+
-		"vars: {db: 1, url: none}\nwrite: {request: 'PUT /{{.Key}}', body: '{{.Value}}'}\nread_all: {request: GET /}\n", t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
-	if strings.Contains(keys, ".Vars.url") {
-		d, err = d.With(map[string]string{"url": "http://localhost:5433/"})
-	} else {
-		d, err = d.With(map[string]string{"db": "5434"})
-	}
+		"write: {request: 'PUT /{{.Key}}', body: '{{.Value}}'}\nread_all: {request: GET /}\n", t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -36,11 +28,9 @@ func TestBinding(t *testing.T) {
 		"command: 'true {{.Address}} {{.PeerHosts}}'":        {},
 		"command: 'true {{.Address}} --advertise 7000'":      {},
 		"command: 'true {{.Address}}', ports: {raft: 7001}":  {TakesPort: true, OtherPorts: []int{7001}},
-		"command: 'true {{.Address}}', ready: {command: ls}": {TakesPort: true, LocalhostPorts: []int{7000}},
+		"command: 'true {{.Address}}', ready: {command: ls}": {TakesPort: true},
+		"command: 'true {{.Host}} localhost:5432'":           {},
 		"command: 'true {{.Host}} --port 7000 --ttl 5000'":   {},
-		"command: 'true {{.Host}} -p {{.Vars.db}}'":          {LocalhostPorts: []int{5434}},
-		"command: 'true {{.Host}} 127.0.0.1 6379'":           {LocalhostPorts: []int{6379}},
-		"command: 'true {{.Host}}', env: {DB_PORT: '5432'}":  {LocalhostPorts: []int{5432}},
 	} {
 		want.Port = 7000
 		if got, err := bindingOfNode(t, keys); err != nil || !reflect.DeepEqual(got, want) {
@@ -55,12 +45,8 @@ func TestBindingRefusals(t *testing.T) {
 		"command: 'true'":                                    "gets no {{.Port}}",
 		"command: 'true {{.Port}} {{.PeerHosts}}'":           "the same port",
 		"command: 'true {{.Port}}', ports: {raft: 7001}":     "node.ports",
-		"command: 'true {{.Address}} localhost:5432'":        "localhost:5432",
 		"command: 'true {{.Host}} {{.Names | withPort 71}}'": "host names",
 		"command: 'true {{.Address}}', user: '4711'":         "node.user",
-		"command: 'true {{.Host}} 127.0.0.61:80'":            "127.0.0.61:80",
-		"command: 'true {{.Host}} localhost:{{ .Vars.db }}'": "localhost:5434",
-		"command: 'true {{.Host}} {{print .Vars.url}}'":      "localhost:5433",
 		"image: redis": "images",
 	} {
 		if _, err := bindingOfNode(t, keys); err == nil || !strings.Contains(err.Error(), want) {
@@ -77,7 +63,7 @@ func TestInstalledServersLeaveLocalhostAlone(t *testing.T) {
 			t.Fatal(err)
 		}
 		got, err := d.Kind().Binding(0)
-		if err != nil || got.Socket != socket || !got.TakesPort || got.IgnoresHost || len(got.LocalhostPorts) > 0 {
+		if err != nil || got.Socket != socket || !got.TakesPort || got.IgnoresHost {
 			t.Errorf("%s: %+v, %v", name, got, err)
 		}
 	}

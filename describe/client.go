@@ -80,7 +80,8 @@ func (a *clientAdapter) Connect(ctx context.Context, nodes []cluster.NodeConfig,
 	}
 	a.program, err = client.Start(ctx, client.Config{
 		Command: command, Dir: a.launcher.folder, Addresses: addresses, WorkDir: dir, Timeout: cmp.Or(a.driver.Timeout, a.timeout),
-		Node: func(name string) (int, bool) { return a.named(nodes, name) },
+		Start: a.state.start,
+		Node:  func(name string) (int, bool) { return a.named(nodes, name) },
 	})
 	if err != nil {
 		return nil, err

@@ -2,6 +2,7 @@ package describe
 
 import (
 	"maps"
+	"os/exec"
 	"slices"
 	"sync"
 
@@ -17,6 +18,8 @@ type clusterState struct {
 	clients   *login.Pool
 	postponed map[int]postponedStart // by node
 	inits     map[int]initState      // by node
+
+	confinement cluster.Confinement // nil in a lab without one; it precedes the reset for its cluster
 }
 
 // initState is the result of the last init of a node.
@@ -48,6 +51,26 @@ func (s *clusterState) reset() {
 	s.clients = login.NewPool()
 	s.postponed = map[int]postponedStart{}
 	s.inits = map[int]initState{}
+}
+
+func (s *clusterState) confineTo(c cluster.Confinement) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.confinement = c
+}
+
+func (s *clusterState) currentConfinement() cluster.Confinement {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.confinement
+}
+
+// start starts the command of a client.
+func (s *clusterState) start(cmd *exec.Cmd) error {
+	if c := s.currentConfinement(); c != nil {
+		return c.Start(cmd)
+	}
+	return cmd.Start()
 }
 
 func (s *clusterState) pool() *login.Pool {

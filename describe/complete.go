@@ -5,7 +5,6 @@ import (
 	"path/filepath"
 
 	"chaosctl/describe/internal/expand"
-	"chaosctl/internal/linux/privatetmp"
 )
 
 // complete sets defaults and finds the mistakes in a definition.
@@ -36,7 +35,7 @@ func complete(d *Definition, m *mistakes) {
 		check(d.Write != nil || d.Client != nil, "write", "it is missing: it says how a client writes a key")
 		check(d.readsKeys() || d.ReadAll != nil || d.Watch != nil, "read", "read and read_all are missing: one of them is needed to find lost writes")
 	}
-	check(d.Tmp == "" || d.Tmp == privatetmp.Private || d.Tmp == privatetmp.Host, "tmp", "%q must be private or host", d.Tmp)
+	check(d.Tmp == "" || d.Tmp == "private" || d.Tmp == "host", "tmp", "%q must be private or host", d.Tmp)
 	d.Name = cmp.Or(d.Name, "custom")
 	if _, err := expand.Words(d.Version, expand.Variables{}); d.Version != "" && err != nil {
 		m.add("version", "%w", err)

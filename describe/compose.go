@@ -40,6 +40,8 @@ type Inputs struct {
 	Set      map[string]string // values of vars, and of the file's variables
 	Services string            // from Definition.Services; the files are then not read
 
+	Allowed []string // the exceptions from the confinement of the service
+
 	NeedsNoWorkload bool // the user brings the tests
 	IsStored        bool // the text is that of a campaign, whose env_file may be gone
 }

@@ -77,8 +77,9 @@ type Definition struct {
 	text         string            // of the file
 	namesFolder  bool              // a template uses .Folder, so containers see it
 
-	needsNoWorkload bool // as in Inputs
-	hasTestCommand  bool // see addTestCommand
+	needsNoWorkload bool     // as in Inputs
+	allowed         []string // likewise
+	hasTestCommand  bool     // see addTestCommand
 }
 
 // Node says how to start a node.

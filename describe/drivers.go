@@ -9,9 +9,11 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/sandbox"
 	"chaosctl/describe/internal/request"
 	"chaosctl/internal/input/clip"
 	"chaosctl/internal/input/secret"
@@ -83,6 +85,8 @@ func (d driverRunner) RunWhole(ctx context.Context, n cluster.NodeConfig, name s
 	var credentials []string // a failed test may print them
 	call := request.Call{Variables: d.variables(n), Replace: func(cmd *exec.Cmd) {
 		cmd.Env = driverEnvironment()
+		cmd.SysProcAttr = &syscall.SysProcAttr{}
+		sandbox.KeepUser(cmd.SysProcAttr)
 		credentials = secret.InEnvironment(cmd.Env)
 		if d.isTestCommand(name) {
 			cmd.Err = d.asTestCommand(cmd, n)

@@ -2,7 +2,6 @@ package describe
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -26,16 +25,4 @@ func readEnvFiles(d *Definition, m *mistakes, isStored bool) {
 			m.add(path+".env_file", "%w", err)
 		}
 	}
-}
-
-// checkFileEnvOnHost keeps a node on the network of this host from the developer's own database, which a .env usually names.
-func checkFileEnvOnHost(n *Node, path string) error {
-	localhost := regexp.MustCompile(`(?i)\blocalhost\b|\b127(\.\d+){3}\b|(^|\[)::1\b`)
-	for _, entry := range n.fileEnv {
-		if name, value, _ := strings.Cut(entry, "="); localhost.MatchString(value) {
-			return fmt.Errorf("%s.env_file: %s names localhost, which leads to the roles only in a sandbox: "+
-				"set it under env, with an address such as {{.Roles.NAME.Address}}", path, name)
-		}
-	}
-	return nil
 }

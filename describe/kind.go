@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/hook/confine"
 	"chaosctl/cluster/hosts/attach"
 	"chaosctl/cluster/system"
 	"chaosctl/cluster/system/guarantee"
@@ -44,6 +45,7 @@ func kindOf(d *Definition) system.Kind {
 		Port:            s.topology.portOf,
 		OpenPorts:       s.topology.openPorts,
 		Binding:         func(node int) (system.Binding, error) { return bindingOf(d, s, node) },
+		IsConfined:      !slices.Contains(d.allowed, confine.AllowAll),
 		Roles:           d.roles,
 		Images:          s.launcher.images(),
 		Actions:         actionsOf(s),

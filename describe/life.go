@@ -44,7 +44,7 @@ func (s starter) Command(n cluster.NodeConfig) *exec.Cmd {
 		cmd = s.launcher.nodeCommand(node.Command, v)
 	}
 	cmd.Err = errors.Join(cmd.Err, writeFiles(v.Dir, node.Files, v))
-	cmd.Err = errors.Join(cmd.Err, s.launcher.setUser(cmd, v), s.launcher.leaveRoot(cmd, v))
+	cmd.Err = errors.Join(cmd.Err, s.launcher.setUser(cmd, v), s.leaveRoot(cmd, v))
 	return cmd
 }
 

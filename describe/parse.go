@@ -22,6 +22,7 @@ func Parse(text, folder string) (*Definition, error) { return ParseWith(text, fo
 // ParseWith is Parse with the inputs of a Compose file.
 func ParseWith(text, folder string, in Inputs) (*Definition, error) {
 	d := &Definition{text: text, folder: folder, tlsFolder: folder, namesFolder: strings.Contains(text, ".Folder"), needsNoWorkload: in.NeedsNoWorkload}
+	d.allowed = in.Allowed
 	m, err := decodeFile(text, d, "the file describes no service: chaosctl init writes an example")
 	if m == nil {
 		return nil, err

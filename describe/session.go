@@ -43,6 +43,7 @@ func newSession(compiled *service, timeout time.Duration) *session {
 	s.transport = request.Transport{
 		HTTP: httpclient.New(), TLS: s.tls.config,
 		ClientCommand: s.launcher.clientCommand, NodeCommand: s.launcher.nodeCommand, Method: s.callMethod,
+		Start: func(cmd *exec.Cmd) error { return s.state.start(cmd) },
 	}
 	return s
 }
@@ -67,6 +68,9 @@ func (s *session) ExpireLogins() { s.state.pool().Epoch.Add(1) }
 
 // CloseIdle closes the connections that are not in use.
 func (s *session) CloseIdle() { s.transport.HTTP.CloseIdle() }
+
+// ConfineTo implements cluster.Confinable.
+func (s *session) ConfineTo(c cluster.Confinement) { s.state.confineTo(c) }
 
 // ReportSecretsTo implements secret.Learner.
 func (s *session) ReportSecretsTo(r *secret.Redactor) { s.redactor = r }
@@ -127,7 +131,7 @@ func (s *session) provision(ctx context.Context, r *request.Request, v *expand.V
 			return err
 		}
 		if r.Place() == request.Init {
-			if err := s.launcher.leaveRoot(cmd, *v); err != nil {
+			if err := s.leaveRoot(cmd, *v); err != nil {
 				return err
 			}
 		}
@@ -160,6 +164,9 @@ func (s *session) Facts() cluster.Facts {
 	return cluster.Facts{
 		IsDescribed:   true,
 		IsCompose:     s.topology.compose != nil,
+		Folder:        s.launcher.folder,
+		Allowed:       s.topology.allowed,
+		Confinement:   s.state.currentConfinement(),
 		LacksKeys:     s.lacksKeys(),
 		LacksRead:     lacks(r.read, "get"),
 		LacksDelete:   lacks(r.delete, "delete"),

@@ -32,13 +32,14 @@ type topology struct {
 	portOfNode   func(node int) int // see Definition
 	defaultNodes int
 	tmp          string        // see Definition
+	allowed      []string      // likewise
 	common       expand.Fields // the variables that are equal on all nodes
 }
 
 func newTopology(d *Definition) *topology {
 	t := &topology{
 		roles: d.roles, sections: map[string]*Node{}, dependsOn: map[string][]string{}, compose: copyOf(d.Compose), attach: copyOf(d.Attach),
-		portOfNode: d.portOfNode, defaultNodes: d.Defaults.Nodes, tmp: d.Tmp,
+		portOfNode: d.portOfNode, defaultNodes: d.Defaults.Nodes, tmp: d.Tmp, allowed: d.allowed,
 		up:     upSection{Env: maps.Clone(d.Up.Env)},
 		common: expand.Fields{Vars: valuesOf(varsAsParams(d)), Folder: d.folder},
 	}

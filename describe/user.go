@@ -54,14 +54,17 @@ func (l *launcher) setUser(cmd *exec.Cmd, v expand.Variables) error {
 
 // leaveRoot has a program of PostgreSQL run as another user if this is root without a sandbox, as in a container. Other servers run as the
 // user of chaosctl there.
-func (l *launcher) leaveRoot(cmd *exec.Cmd, v expand.Variables) error {
-	node, path := l.topology.node(v.Node)
+func (s *session) leaveRoot(cmd *exec.Cmd, v expand.Variables) error {
+	node, path := s.topology.node(v.Node)
 	if !v.SharesHost() || node.system != postgresSystem || os.Geteuid() != 0 {
 		return nil
 	}
+	if c := s.state.currentConfinement(); c != nil { // in a container, root cannot read the calls of another user
+		c.Exempt(cmd)
+	}
 	_, ids, err := findUser(node.User)
 	if err == nil {
-		err = runas.WithoutNamespace(cmd, ids, l.foldersOf(v))
+		err = runas.WithoutNamespace(cmd, ids, s.launcher.foldersOf(v))
 	}
 	if err != nil {
 		return fmt.Errorf("%s.system: PostgreSQL refuses to run as root, and %w: run chaosctl as an ordinary user", path, err)

@@ -83,6 +83,8 @@ type Campaign struct {
 	Agents   agent.Options `json:"agents,omitzero"` // how to reach other hosts
 	Dir      string        `json:"-"`               // the campaign's own folder, an absolute path
 
+	// Allowed has the servers and the absolute paths of the host that a described service may really use.
+	Allowed []string `json:"allow,omitempty"`
 	// KeepData keeps the data of a failure even if the campaign has secrets.
 	KeepData bool `json:"keep_data,omitempty"`
 

@@ -31,7 +31,12 @@ type Child struct {
 func Start(cmd *exec.Cmd) (*Child, error) {
 	privileged := isPrivileged()
 	cmd.SysProcAttr = childAttributes(cmd.SysProcAttr, privileged)
-	cmd.Env = append(cmd.Environ(), parentEnv+"="+strconv.Itoa(os.Getpid()))
+	cmd.Env = append(cmd.Environ(), parentEnv+"="+strconv.Itoa(os.Getpid()), userVariable())
+	outside, err := serveOutside(cmd)
+	if err != nil {
+		return nil, err
+	}
+	defer outside.Close()
 	c := &Child{cmd: cmd, release: make(chan struct{}), done: make(chan struct{})}
 	started := make(chan error)
 	go func() {

@@ -27,6 +27,7 @@ func Enter() error {
 	if err := checkParent(); err != nil {
 		return fmt.Errorf("enter the sandbox: %w", err)
 	}
+	unix.CloseOnExec(outsideChannel())
 	const flags = unix.MS_NOSUID | unix.MS_NODEV | unix.MS_NOEXEC
 	if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""); err != nil {
 		return explainStep(makeMountsPrivate, err, readSysctl)
@@ -43,6 +44,11 @@ func Enter() error {
 	}
 	if err := unix.Mount("proc", "/proc", "proc", flags, ""); err != nil {
 		return explainStep(mountProc, err, readSysctl)
+	}
+	// Each cluster has mounts of its own, in which later disks and files of the resolver must appear. An overlay hides all other files.
+	_ = unix.Mount(resolverFile, resolverFile, "", unix.MS_BIND, "") // it may be missing, or a link into /run
+	if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_SHARED, ""); err != nil {
+		return explainStep(makeMountsPrivate, err, readSysctl)
 	}
 	// Faults filter packets at the nodes, so the bridge need not. The file is per network namespace, and missing without br_netfilter.
 	_ = os.WriteFile("/proc/sys/net/bridge/bridge-nf-call-iptables", []byte("0"), 0)

@@ -9,9 +9,12 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/net/dns/dnsmessage"
+
+	"chaosctl/internal/network/dnsanswer"
 )
 
 const maxAnswers = 26 // fit into 512 bytes
@@ -30,13 +33,20 @@ const (
 type nameServer struct {
 	nodes         int
 	stopListening func() error
-	restore       func() error // the files of the resolver
-	users         int          // guarded by Network.mu
+	restore       func() error              // the files of the resolver
+	users         int                       // guarded by Network.mu
+	others        *atomic.Pointer[Resolver] // of the Network
 
 	mu       sync.Mutex // guards the fields below, and the counters of failures
 	aliases  [][]string // by node
 	failures []*FailedLookups
 }
+
+// Resolver returns the addresses of a name.
+type Resolver func(name string) []netip.Addr
+
+// ResolveOthersWith lets the name server ask a function about the names that no node has.
+func (n *Network) ResolveOthersWith(resolve Resolver) { n.otherNames.Store(&resolve) }
 
 // ServeNames makes nodes and clients ask a name server for the names of the nodes, which otherwise are in /etc/hosts. Call it before the
 // nodes start, because resolvers cache their configuration. It can be called several times; the last stop ends the server.
@@ -47,7 +57,7 @@ func (n *Network) ServeNames() (stop func() error, err error) {
 		return nil, errClosed
 	}
 	if n.names == nil {
-		if n.names, err = startNameServer(n.nodes); err != nil {
+		if n.names, err = startNameServer(n.nodes, &n.otherNames); err != nil {
 			return nil, fmt.Errorf("start a name server: %w", err)
 		}
 	}
@@ -65,11 +75,11 @@ func (n *Network) ServeNames() (stop func() error, err error) {
 	}), nil
 }
 
-func startNameServer(nodes []*node) (s *nameServer, err error) {
+func startNameServer(nodes []*node, others *atomic.Pointer[Resolver]) (s *nameServer, err error) {
 	if err := errors.Join(routeLoopbackAddresses(), changeResolverRoutes(nodes, (*netlink.Handle).RouteReplace)); err != nil {
 		return nil, err
 	}
-	s = &nameServer{nodes: len(nodes)}
+	s = &nameServer{nodes: len(nodes), others: others}
 	if s.stopListening, err = responder(s.respond).listen(); err != nil {
 		return nil, err
 	}
@@ -113,7 +123,11 @@ func (s *nameServer) answer(m *dnsmessage.Message, from netip.Addr) bool {
 	m.Header = dnsmessage.Header{ID: m.ID, Response: true, Authoritative: true, RecursionDesired: m.RecursionDesired, RecursionAvailable: true}
 	m.Answers, m.Authorities, m.Additionals = nil, nil, nil
 	failure, works := NoSuchName, false
-	for _, node := range s.find(question.Name.String()) {
+	nodes := s.find(question.Name.String())
+	if resolve := s.others.Load(); nodes == nil && resolve != nil {
+		works = dnsanswer.Add(m, *resolve)
+	}
+	for _, node := range nodes {
 		if failure = s.failure(Link{From: int(from.Unmap().As4()[3]) - 1, To: node}); failure != "" {
 			continue
 		}

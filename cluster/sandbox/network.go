@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/vishvananda/netlink"
@@ -43,6 +44,7 @@ type Network struct {
 	hub         *netlink.Handle // to the sandbox's namespace
 	spawner     *spawner
 	stopReaping func()
+	otherNames  atomic.Pointer[Resolver]
 
 	mu       sync.Mutex  // guards the fields below
 	iptables *firewall   // nil before the first impairment
@@ -294,6 +296,16 @@ func (n *Network) Start(ctx context.Context, node int, cmd *exec.Cmd) error {
 		correctHostVariable(cmd, node)
 		return cmd.Start()
 	})
+}
+
+// StartHere is Start for the calling thread, whose mounts and filter the command inherits. The thread must be locked.
+func (n *Network) StartHere(node int, cmd *exec.Cmd) error {
+	if err := n.check(node); err != nil {
+		return err
+	}
+	correctHostVariable(cmd, node)
+	defer relaxTimers()()
+	return n.spawner.visit(n.nodes[node].ns, cmd.Start)
 }
 
 // Do runs a function on a thread in the network namespace of a node. Sockets and processes that it opens stay there. One

@@ -24,6 +24,7 @@ const nodeTimerSlack = 500 * time.Microsecond
 
 // relaxTimers sets the timer slack of the calling thread, and so that of the processes that it starts. A busy Go program wakes up a
 // monitor thread as often as the slack allows, which takes processor time from the other nodes. An error only costs that time.
-func relaxTimers() {
+func relaxTimers() (restore func()) {
 	_ = unix.Prctl(unix.PR_SET_TIMERSLACK, uintptr(nodeTimerSlack.Nanoseconds()), 0, 0, 0)
+	return func() { _ = unix.Prctl(unix.PR_SET_TIMERSLACK, 0, 0, 0, 0) } // 0 stands for the default
 }

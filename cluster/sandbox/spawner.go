@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 
 	"chaosctl/internal/linux/procs"
 )
@@ -15,14 +16,12 @@ var errClosed = errors.New("the network is closed")
 // the spawner is closed.
 type spawner struct {
 	thread *procs.Thread
-
-	// Only the thread uses these:
 	home   namespaces
-	broken error // it could not return to home
+	broken atomic.Pointer[error] // a thread could not return to home
 }
 
 func newSpawner() (*spawner, error) {
-	s := &spawner{thread: procs.NewThread(relaxTimers, errClosed)}
+	s := &spawner{thread: procs.NewThread(func() { relaxTimers() }, errClosed)}
 	err := s.thread.Do(context.Background(), func() (err error) {
 		s.home, err = threadNamespaces()
 		return err
@@ -37,20 +36,24 @@ func newSpawner() (*spawner, error) {
 // run runs a function in a namespace, or in the sandbox's own for noNamespaces. The context only
 // bounds the wait for earlier functions.
 func (s *spawner) run(ctx context.Context, ns namespaces, do func() error) error {
-	return s.thread.Do(ctx, func() (err error) {
-		if s.broken != nil {
-			return s.broken
-		}
-		if err = ns.enter(); err != nil {
-			err = fmt.Errorf("enter the namespaces of a node: %w", err)
-		} else {
-			err = do()
-		}
-		if err := s.home.enter(); err != nil {
-			s.broken = fmt.Errorf("leave the namespaces of a node: %w", err)
-		}
-		return errors.Join(err, s.broken)
-	})
+	return s.thread.Do(ctx, func() error { return s.visit(ns, do) })
+}
+
+// visit is run for the calling thread, which must be locked and in the namespaces of the sandbox.
+func (s *spawner) visit(ns namespaces, do func() error) (err error) {
+	if broken := s.broken.Load(); broken != nil {
+		return *broken
+	}
+	if err = ns.enter(); err != nil {
+		err = fmt.Errorf("enter the namespaces of a node: %w", err)
+	} else {
+		err = do()
+	}
+	if leaveErr := s.home.enter(); leaveErr != nil {
+		s.broken.Store(new(fmt.Errorf("leave the namespaces of a node: %w", leaveErr)))
+		return errors.Join(err, *s.broken.Load())
+	}
+	return err
 }
 
 // close ends the thread. Call it once.

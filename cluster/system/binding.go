@@ -5,8 +5,6 @@ package system
 type Binding struct {
 	Port       int   // for clients, unless the lab chooses another one
 	OtherPorts []int // that the node always uses
-	// LocalhostPorts are ports of localhost that the commands of the adapter may connect to. No other program may listen there.
-	LocalhostPorts []int
 
 	TakesPort   bool // the adapter accepts cluster.NodeConfig.Addresses with ports, which replace Port
 	IgnoresHost bool // the node is not told its address, so it needs TakesPort

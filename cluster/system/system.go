@@ -47,6 +47,8 @@ type Kind struct {
 	// Unstated lists the keys that the description of the system could add, and that may explain a failure.
 	Unstated []string
 
+	// IsConfined is set if the processes of the system must be kept from the files and the servers of the host.
+	IsConfined bool
 	// Notes tell the user what differs from the files that describe the system.
 	Notes []string
 

@@ -66,7 +66,7 @@ func outputFlag(formats ...string) cli.Flag {
 func request(c *cli.Context) campaign.Request {
 	q := campaign.Request{
 		System: given(c, flagSystem, c.String), Program: c.String(flagBin), NextProgram: c.String(flagBinNext),
-		Set: systemSettings(c), FaultFiles: c.StringSlice(flagFaultFile), Lab: c.String(flagLab),
+		Set: systemSettings(c), FaultFiles: c.StringSlice(flagFaultFile), Lab: c.String(flagLab), Allow: allowed(c),
 		Faults: append(c.StringSlice(flagFault), c.StringSlice(flagSchedule)...), Workload: given(c, flagWorkload, c.String),
 		Cycles: given(c, flagCycles, c.Int), For: c.Duration(flagFor), Parallel: given(c, flagParallel, c.Int), Seed: c.String(flagSeed),
 		Reuse: given(c, flagReuse, c.Int),

@@ -84,7 +84,7 @@ EXIT STATUS
 			&cli.StringFlag{Name: flagOut, Value: campaign.DefaultOut, Usage: "store the run in `FOLDER`/crash-points"},
 			&cli.StringFlag{Name: flagID, DefaultText: "time and seed", Usage: "use `NAME` for the folder of the run"},
 			&cli.BoolFlag{Name: flagQuiet, Aliases: []string{"q"}, DisableDefaultText: true, Usage: "print no progress"},
-			outputFlag(formatText, formatJSON, formatJSONL, formatJUnit),
+			allowFlag(), outputFlag(formatText, formatJSON, formatJSONL, formatJUnit),
 		}, commandSweepFlags()...),
 		Before: argumentCount(0, 0, "a folder or a command"),
 		Action: commandSweeper{env}.dispatchCrashPoints,

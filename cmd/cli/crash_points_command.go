@@ -27,7 +27,6 @@ import (
 
 const (
 	flagCheckCommand = "check"
-	flagAllow        = "allow"
 	flagIgnore       = "ignore"
 	flagNoOverlay    = "no-overlay"
 )
@@ -38,7 +37,6 @@ type commandSweeper struct{ Env }
 func commandSweepFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: flagCheckCommand, DefaultText: "the result of undisturbed runs", Usage: "after each fault of a command, the shell `SCRIPT` must pass; $" + crashcommand.SucceededVariable + " is 1 if the command had reported success, else 0"},
-		&cli.StringSliceFlag{Name: flagAllow, Usage: "let a command and its check really use `TARGET`: a server as HOST:PORT or as the path of its socket, or files outside the current folder"},
 		&cli.StringSliceFlag{Name: flagIgnore, Usage: "do not judge the files of a command at or below `PATH`, which may have * and ?; with --system, a TABLE or a TABLE.COLUMN"},
 		&cli.StringSliceFlag{Name: flagKnown, Usage: "let the problems of a command in `FILE` not fail it"},
 		&cli.BoolFlag{Name: flagNoOverlay, DisableDefaultText: true, Usage: "run a command in a copy of the current folder, without namespaces"},

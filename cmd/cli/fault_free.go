@@ -50,7 +50,7 @@ EXAMPLES
 EXIT STATUS
    0 everything works   1 something does not   2 usage error   4 refused, nothing was started`,
 		Flags: append([]cli.Flag{
-			nodesFlag(), binFlag(), setFlag(), faultFileFlag(), labFlag(env), outputFlag(formatText, formatJSON),
+			nodesFlag(), binFlag(), setFlag(), faultFileFlag(), labFlag(env), allowFlag(), outputFlag(formatText, formatJSON),
 			&cli.BoolFlag{Name: flagYes, DisableDefaultText: true, Usage: "on an existing service, also restart a node and try the described faults"},
 			&cli.StringFlag{Name: flagLogs, Value: filepath.Join(campaign.DefaultOut, "check-system"), Usage: "keep the logs of the nodes in `FOLDER`"},
 		}, hostFlags(hostsOfNodes)...),
@@ -74,7 +74,7 @@ EXAMPLES
 			&cli.IntSliceFlag{Name: flagClients, Value: cli.NewIntSlice(1, 8, 64), Usage: "measure with `N` clients; repeat the flag for more numbers"},
 			&cli.DurationFlag{Name: flagFor, Value: 3 * time.Second, Usage: "measure each number of clients for `DURATION`"},
 			&cli.PathFlag{Name: flagCampaign, Usage: "store the result in the `FOLDER` of a campaign, so that its report shows it"},
-			nodesFlag(), binFlag(), setFlag(), labFlag(env), outputFlag(formatText, formatJSON),
+			nodesFlag(), binFlag(), setFlag(), labFlag(env), allowFlag(), outputFlag(formatText, formatJSON),
 		},
 		Before: argumentCount(1, 1, "one system"),
 		Action: env.bench,
@@ -93,7 +93,7 @@ func binFlag() cli.Flag {
 func (env Env) faultFreeTask(c *cli.Context) (checksystem.Task, error) {
 	q := campaign.Request{
 		System: c.Args().First(), Program: c.String(flagBin), Set: systemSettings(c), FaultFiles: c.StringSlice(flagFaultFile),
-		Nodes: given(c, flagNodes, c.Int), QuorumTimeout: faultFreeQuorumTimeout, Lab: c.String(flagLab),
+		Nodes: given(c, flagNodes, c.Int), QuorumTimeout: faultFreeQuorumTimeout, Lab: c.String(flagLab), Allow: allowed(c),
 	}
 	q = withHosts(c, q)
 	q.Explicit = slices.DeleteFunc(q.Explicit, func(flag string) bool { return flag != flagNodes && flag != flagLease })
@@ -133,7 +133,7 @@ func (env Env) faultFreeTask(c *cli.Context) (checksystem.Task, error) {
 	}
 	task := checksystem.Task{
 		Selection: settings.Selection, Settings: settings.Settings, Binary: settings.Binary, Set: settings.Set, FaultFiles: settings.FaultFiles,
-		Lab: settings.Lab, SharesHost: place.SharesHost,
+		Lab: settings.Lab, SharesHost: place.SharesHost, Allowed: settings.Allowed,
 		Attached: !place.IsDisposable(), MayDisturb: c.Bool(flagYes), Agents: settings.Agents, Hosts: settings.Hosts,
 		SecretSources: settings.SecretSources, Secrets: settings.Secrets, Images: settings.Images, Discovery: settings.Discovery,
 	}

@@ -78,7 +78,7 @@ func replacementFlags(env Env) []cli.Flag {
 		&cli.StringFlag{Name: flagSystem, Usage: "test `SYSTEM`, such as a changed description, in place of the one that failed"},
 		&cli.StringFlag{Name: flagBin, Usage: "run `PROGRAM` in place of the one that failed"},
 		&cli.StringFlag{Name: flagBinNext, Usage: "let the fault upgrade change to `PROGRAM`"},
-		setFlag(), faultFileFlag(), pluginsFlag(), labFlag(env),
+		setFlag(), faultFileFlag(), pluginsFlag(), labFlag(env), allowFlag(),
 		&cli.StringFlag{Name: flagOut, DefaultText: "the campaign's folder, else " + campaign.DefaultOut + "; for a command, as in crash-points", Usage: "store the cycles below `FOLDER`"},
 	}
 }
@@ -176,7 +176,7 @@ func openReproducer(env Env, c *cli.Context) (*campaign.Failure, error) {
 func replacements(c *cli.Context) campaign.Request {
 	return campaign.Request{
 		System: c.String(flagSystem), Program: c.String(flagBin), NextProgram: c.String(flagBinNext), Set: systemSettings(c),
-		FaultFiles: c.StringSlice(flagFaultFile), Plugins: pluginDirs(c), Out: c.String(flagOut), Lab: c.String(flagLab),
+		FaultFiles: c.StringSlice(flagFaultFile), Plugins: pluginDirs(c), Out: c.String(flagOut), Lab: c.String(flagLab), Allow: allowed(c),
 		Cycles: c.Int(flagCycles), For: c.Duration(flagFor), Parallel: c.Int(flagParallel), Explicit: c.LocalFlagNames(),
 	}
 }

@@ -39,6 +39,7 @@ const (
 	flagGuarantees    = "guarantees"
 	flagSystem        = "system"
 	flagLab           = "lab"
+	flagAllow         = "allow"
 	flagReuse         = "reuse"
 	flagFailFast      = "fail-fast"
 	flagKnown         = "known"
@@ -73,7 +74,7 @@ func (env Env) runFlags() []cli.Flag {
 		&cli.StringFlag{Name: flagSystem, Value: env.Registry.Systems[0].Name, Usage: "test `SYSTEM`: a name from chaosctl systems, or a file that describes your own service"},
 		faultFileFlag(), setFlag(),
 		&cli.StringFlag{Name: flagBinNext, Usage: "let the fault upgrade replace the server by `PROGRAM`, node by node"},
-		labFlag(env),
+		labFlag(env), allowFlag(),
 		nodesFlag(),
 		&cli.IntFlag{Name: flagQuorum, DefaultText: ofSystem("a majority"), Usage: "expect each acknowledged write on `W` nodes; this configures built-in systems, but no described service"},
 		&cli.IntFlag{Name: flagCycles, Value: runner.DefaultCycles, DefaultText: ofSystem(runner.DefaultCycles) + "; no limit with a time limit or the search", Usage: "run `N` cycles per fault, or in all if there is a time limit"},
@@ -112,3 +113,12 @@ func labFlag(env Env) cli.Flag {
 	}
 	return &cli.StringFlag{Name: flagLab, DefaultText: byDefault, Usage: "run the nodes in `LAB`, or refuse to run"}
 }
+
+func allowFlag() cli.Flag {
+	return &cli.StringSliceFlag{
+		Name:  flagAllow,
+		Usage: "let a described service or a command really use `TARGET`: a server as HOST:PORT or as the path of its socket, or a file or folder",
+	}
+}
+
+func allowed(c *cli.Context) []string { return expandAll(c.StringSlice(flagAllow)) }

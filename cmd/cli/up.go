@@ -80,7 +80,7 @@ func runUp(env Env, c *cli.Context) error {
 	}
 	plan, warnings, err := campaign.PlanUp(c.Context, env.Registry, campaign.Request{
 		System: c.String(flagSystem), Program: c.String(flagBin), NextProgram: c.String(flagBinNext), Set: systemSettings(c),
-		Nodes: c.Int(flagNodes), Lab: c.String(flagLab), Seed: c.String(flagSeed), MaxRecovery: c.Duration(flagMaxRecovery),
+		Nodes: c.Int(flagNodes), Lab: c.String(flagLab), Allow: allowed(c), Seed: c.String(flagSeed), MaxRecovery: c.Duration(flagMaxRecovery),
 		FaultFiles: c.StringSlice(flagFaultFile), Plugins: pluginDirs(c), Without: c.StringSlice(flagWithout), Explicit: c.LocalFlagNames(),
 	})
 	if err != nil {

@@ -41,6 +41,10 @@ func Arguments(ctx context.Context, base runner.Registry, c runner.Campaign) ([]
 	l := &commandLine{}
 	l.addSources(c)
 	l.addHosts(c)
+	l.Allow = c.Allowed
+	for _, target := range l.Allow {
+		l.add("allow", target)
+	}
 	d, _, err := l.resolve(base, catalog.SelectWith, discovered(c.Discovery))
 	if err == nil {
 		set(l, "nodes", &l.Nodes, c.Nodes, d.Nodes)

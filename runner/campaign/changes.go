@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"maps"
 	"path/filepath"
+	"slices"
 
+	"chaosctl/cluster/hook/confine"
 	"chaosctl/runner"
 	"chaosctl/runner/catalog"
 )
@@ -13,6 +15,7 @@ import (
 func withChanges(base runner.Registry, stored *Plan, user Request) (*Plan, error) {
 	c := stored.Campaign
 	p := &Plan{systemFile: stored.systemFile}
+	c.Allowed = slices.Concat(c.Allowed, confine.Exceptions(user.Allow))
 	c.Set = map[string]string{}
 	maps.Copy(c.Set, stored.SetWithSecrets())
 	if user.System != "" {

@@ -122,6 +122,7 @@ func (l *locator) request(user Request) Request {
 	q := requestOf(l.file.Settings)
 	q.Plugins = user.Plugins
 	q.Lab = cmp.Or(user.Lab, q.Lab)
+	q.Allow = user.Allow // a reproducer comes from others, and so allows nothing
 	q.Out = user.Out
 	q.Seed = user.Seed
 	q.System = cmp.Or(l.find(user.System, s.Description, "description", "system"), s.Name)

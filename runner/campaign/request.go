@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/cluster/hook/confine"
 	"chaosctl/cluster/hosts/attach"
 	"chaosctl/cluster/system"
 	"chaosctl/cluster/system/guarantee"
@@ -34,6 +35,7 @@ type Request struct {
 	FaultFiles  []string          // paths of files that describe more faults
 	Workload    string
 	Lab         string
+	Allow       []string // the servers and paths of the host that a described service may really use, as --allow names them
 	Guarantees  []string // words such as "durable", or "none"; by default those of the system
 	Plugins     []string // folders with plug-in programs, which come before those in the PATH
 	Isolation   string   // that the workload append checks, such as "snapshot-isolation"; by default "serializable"
@@ -217,6 +219,7 @@ func (q Request) describe(base runner.Registry, selectSystem selector, discover 
 	c = runner.Campaign{Set: q.Set, Lab: q.Lab}
 	c.Course = runner.Course{First: 1, FailFast: q.FailFast, StopWhen: q.StopWhen, Gates: q.Gates, SeedLoss: q.SeedLoss}
 	c.KeepData = q.KeepData
+	c.Allowed = confine.Exceptions(q.Allow)
 	if c.Selection, err = selectSystem(cmp.Or(q.System, base.Systems[0].Name), q.Set); err != nil {
 		return c, r, asInputErrors(err)
 	}

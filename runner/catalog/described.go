@@ -63,7 +63,7 @@ func withDescribed(r runner.Registry, c runner.Campaign) (runner.Registry, error
 	var d *describe.Definition
 	if c.Definition != "" {
 		var err error
-		in := describe.Inputs{Set: c.Set, Services: c.Compose, NeedsNoWorkload: c.NeedsNoWorkload, IsStored: true}
+		in := describe.Inputs{Set: c.Set, Services: c.Compose, Allowed: c.Allowed, NeedsNoWorkload: c.NeedsNoWorkload, IsStored: true}
 		if d, err = describe.ParseWith(c.Definition, c.Folder, in); err != nil {
 			return r, inField("system", err)
 		}

@@ -40,9 +40,6 @@ func ChooseLab(ctx context.Context, r runner.Registry, c *runner.Campaign) (warn
 				fmt.Errorf("faults of the network and images need a sandbox: %s", missing.Remedy))
 		}
 	}
-	if c.Lab == plainlab.Name && c.Definition != "" {
-		warnings = append(warnings, fmt.Errorf("%s runs on the host's network: it can reach other programs and hosts, and they may reach it", c.System))
-	}
 	return warnings
 }
 

@@ -81,16 +81,27 @@ func hasFailed(r metrics.Record) bool {
 // failsWithoutRules runs an attempt again with the seccomp filter, but without the rules of its disk faults, and reports whether it
 // still fails. Just removing the filter would prove nothing: that also weakens the disk faults, so a real bug could pass.
 func (r *Runner) failsWithoutRules(ctx context.Context, p *plan) bool {
-	logDir := r.LogDir(p.number) + ".control"
-	defer os.RemoveAll(logDir)
+	trial := r.trial(p)
+	trial.Control.Filter = diskcalls.WithoutRules
+	record := trial.runAside(ctx, p)
+	return hasFailed(record) || record.Interrupted // then the failure is not confirmed either
+}
+
+// trial returns a runner for a variation of a cycle that leaves no files.
+func (r *Runner) trial(p *plan) *Runner {
 	trial := *r
-	trial.LogDir = func(int) string { return logDir }
+	trial.LogDir = func(int) string { return r.LogDir(p.number) + ".control" }
 	trial.DataDir = nil
 	trial.Reuse = 0
 	trial.Replayed = nil
 	trial.Observes = profile.Nothing
 	trial.Deadline = time.Time{}
-	trial.Control.Filter = diskcalls.WithoutRules
-	result, _ := trial.attempt(ctx, runID{number: p.number, attempt: p.attempt})
-	return hasFailed(result.Record) || result.Record.Interrupted // then the failure is not confirmed either
+	return &trial
+}
+
+// runAside runs the variation of a trial.
+func (r *Runner) runAside(ctx context.Context, p *plan) metrics.Record {
+	defer os.RemoveAll(r.LogDir(p.number))
+	result, _ := r.attempt(ctx, runID{number: p.number, attempt: p.attempt})
+	return result.Record
 }

@@ -134,19 +134,22 @@ func (c *cycle) isBroken() bool {
 // startNodes plans the workload, and waits until all nodes are ready. It starts them on empty data, unless they run already.
 func (c *cycle) startNodes(ctx context.Context) error {
 	configs := NodeConfigs(c.plan.Lab, c.plan.Settings, c.plan.dir(), c.plan.System.Roles...)
+	isRunning := c.nodes.exists()
+	if !isRunning { // the persistent client starts within the confinement of the cluster
+		if err := c.nodes.create(configs, &c.deployment.cleanup); err != nil {
+			return err
+		}
+	}
 	if err := c.load.connect(ctx, configs, c.cleanup); err != nil {
 		return err
 	}
 	if err := c.load.createWorkload(configs, c.observer.observeDuringLoad); err != nil {
 		return err
 	}
-	if c.nodes.exists() {
+	if isRunning {
 		c.profile.watchLinks(ctx)
 		c.resumeNodes(ctx)
 		return nil
-	}
-	if err := c.nodes.create(configs, &c.deployment.cleanup); err != nil {
-		return err
 	}
 	c.inspector.watchAssertions()
 	c.killer.prepare()

@@ -28,8 +28,7 @@ type logState struct {
 	scanned map[int]int64 // bytes, by node
 	marks   nodelog.Marks
 
-	disturbed       time.Time // when the first fault on the cluster began; zero before that
-	saysCrossDevice bool      // a line has reported a rename between mounts
+	disturbed time.Time // when the first fault on the cluster began; zero before that
 }
 
 // logScanner finds crashes, damage and full disks in the logs of the nodes, and bounds the time of each such line.
@@ -111,7 +110,6 @@ func (s *logScanner) classifyLines(node int, n lab.Node) error {
 		if s.plan.Policy.CollectsBehaviours && line != "" {
 			s.rec.reached.AddLine(line)
 		}
-		s.saysCrossDevice = s.saysCrossDevice || saysCrossDevice(line)
 		kind := scanner.Classify(line)
 		if kind.IsCrash || kind.IsDamage {
 			from, until := s.marks.Bounds(node, s.scanned[node], s.rec.started, time.Now())

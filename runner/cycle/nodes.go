@@ -12,6 +12,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/process/container"
 	"chaosctl/cluster/process/lifecycle"
+	"chaosctl/internal/network/portguard"
 	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/injection"
@@ -66,6 +67,9 @@ func (s *nodeSet) create(configs []cluster.NodeConfig, cleanup *cleanupStack) er
 		Lab: s.plan.Lab, Server: s.plan.Server, Configs: configs, LogDir: s.plan.dir(),
 		Program: s.plan.Program, NextProgram: s.plan.NextProgram, Control: s.plan.Control, Disk: s.plan.Disk,
 	})
+	if _, isRefused := errors.AsType[*portguard.ConflictError](err); isRefused {
+		return lossReason(err)
+	}
 	if err != nil {
 		return err
 	}

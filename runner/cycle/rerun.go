@@ -6,7 +6,6 @@ import (
 
 	"chaosctl/cluster/hook/callhook"
 	"chaosctl/cluster/hook/diskcalls"
-	"chaosctl/internal/linux/privatetmp"
 	"chaosctl/metrics"
 	"chaosctl/metrics/profile"
 	"chaosctl/runner/event"
@@ -39,7 +38,6 @@ type finishedRun struct {
 	isStopped bool // its cluster has been stopped, so a further run gets a new one
 	isUsedUp  bool // see wasUsedUp
 	suspicion callhook.Suspicion
-	tmp       *privatetmp.Dir // see blockingTmp
 }
 
 // rerunReason is one reason to discard the result of a run, and to run the cycle again.
@@ -55,30 +53,28 @@ type rerunReason struct {
 // rerunReasons lists all reasons to run a cycle again. The first one that applies decides. The result of the next run replaces that of
 // this one, and is checked against the list too.
 //
-// The reasons 3 to 9 can replace a failure.
+// The reasons 3 to 8 can replace a failure.
 func (f *finishedRun) rerunReasons() []rerunReason {
 	return []rerunReason{
 		// 1. The survey has shown that the service needs another load or longer limits.
 		{applies: f.needsFittedSettings, rerun: f.rerunWithFit},
 		// 2. Earlier cycles have used up the data of an application, such as the stock of a shop.
 		{applies: f.needsNewCluster, rerun: f.rerun},
-		// 3. The private /tmp has made a rename fail.
-		{applies: f.switchToHostTmp, rerun: f.rerunWithHostTmp},
-		// 4. No cluster starts on the disk model that a reproducer asks for.
+		// 3. No cluster starts on the disk model that a reproducer asks for.
 		{applies: f.switchToDrive, rerun: f.rerunFailure},
-		// 5. A node has ended under the tracer.
+		// 4. A node has ended under the tracer.
 		{applies: f.suspectsTracer, rerun: f.rerunWithoutTracer},
-		// 6. A node may need io_uring, which the seccomp filter has refused.
+		// 5. A node may need io_uring, which the seccomp filter has refused.
 		{applies: f.suspectsRing, rerun: f.rerunWithRing},
-		// 7. The seccomp filter itself may have caused the failure.
+		// 6. The seccomp filter itself may have caused the failure.
 		{applies: f.suspectsFilter, rerun: f.rerunWithoutFilter},
-		// 8. The service was too slow while it was being profiled.
+		// 7. The service was too slow while it was being profiled.
 		{applies: f.suspectsProfile, rerun: f.rerunWithoutProfile},
-		// 9. With Policy.ConfirmsLateRecovery, the service has recovered too late while the host was busy.
+		// 8. With Policy.ConfirmsLateRecovery, the service has recovered too late while the host was busy.
 		{applies: f.suspectsBusyHost, rerun: f.rerunToConfirm},
-		// 10. The fault has met too few requests or only idle links, or the run that is being replayed had another attempt.
+		// 9. The fault has met too few requests or only idle links, or the run that is being replayed had another attempt.
 		{applies: f.needsNextAttempt, followUp: nextAttempt},
-		// 11. The cycle is inconclusive because the host has starved it.
+		// 10. The cycle is inconclusive because the host has starved it.
 		{applies: f.wasStarved, followUp: repeatStarved},
 	}
 }
@@ -111,22 +107,6 @@ func (f *finishedRun) needsNewCluster(context.Context) bool {
 	stop := f.result.StopReason
 	hasOtherProblem := stop != nil && stop.Code != event.WriteRefused
 	return f.isUsedUp && f.endedWithoutPass() && f.result.Record.Verdict != metrics.Fail && !hasOtherProblem
-}
-
-// switchToHostTmp gives all later clusters the /tmp of the host, if the private one has kept the run from passing. It reports whether
-// it has done so. Otherwise it adds a note to the result if a refused rename may still be the cause.
-func (f *finishedRun) switchToHostTmp(context.Context) bool {
-	if !f.endedWithoutPass() {
-		return false
-	}
-	isLogged := f.cycle.logs.saysCrossDevice
-	if f.tmp != nil && needsHostTmp(f.result.Record, isLogged) {
-		if err := f.tmp.Share(); err == nil {
-			return true
-		}
-	}
-	f.result.Record.Notes = append(f.result.Record.Notes, tmpNotes(f.tmp, isLogged)...)
-	return false
 }
 
 func (f *finishedRun) switchToDrive(context.Context) bool {
@@ -179,12 +159,6 @@ func (f *finishedRun) wasStarved(context.Context) bool {
 // rerun runs the same attempt again.
 func (f *finishedRun) rerun(ctx context.Context) (Result, followUp) {
 	return f.runner.attempt(ctx, f.id)
-}
-
-func (f *finishedRun) rerunWithHostTmp(ctx context.Context) (Result, followUp) {
-	result, next := f.rerun(ctx)
-	result.Record.Notes = append(result.Record.Notes, tmpShared)
-	return result, next
 }
 
 // rerunFailure is like rerun, but if the second run is interrupted, its record names the failure of the first one as unconfirmed.

@@ -48,6 +48,7 @@ type pastCycles struct {
 	hasSettleTimedOut bool  // the nodes of a cycle did not agree in time
 	needsPeersToRead  bool  // a restarted node could not be read while it was cut off
 	hasFinished       bool  // a cycle has its result
+	worksConfined     bool  // a cycle without faults has passed, although the confinement has refused something
 	wasShort          bool  // the last attempt took at most shortCycle
 	read              readCalibration
 	behaviours        behaviour.Known

@@ -117,7 +117,6 @@ func (r *Runner) attempt(ctx context.Context, id runID) (Result, followUp) {
 			return result, next
 		}
 	}
-	run.tmp = blockingTmp(c.plan, c.nodes) // while the nodes have their disks
 	run.result = r.tearDown(ctx, c, dataDir)
 	run.isStopped = true
 	return run.decide(ctx)
@@ -133,7 +132,7 @@ func keepsCluster(c *cycle, record metrics.Record, next followUp) bool {
 
 // tearDown stops the nodes of a cycle, judges it, and removes the files that its result does not need.
 func (r *Runner) tearDown(ctx context.Context, c *cycle, dataDir string) Result {
-	result := c.stopAndJudge(ctx, dataDir, r.explainRefusals)
+	result := c.stopAndJudge(ctx, dataDir, r.explain)
 	r.reach = c.killer.reach
 	if result.Record.Verdict != metrics.Pass {
 		_ = keepMergedLog(c.plan, c.rec, r.LogDir(c.plan.number)) // RemoveFiles meets the same error
@@ -145,6 +144,12 @@ func (r *Runner) tearDown(ctx context.Context, c *cycle, dataDir string) Result 
 		result.Record.HarnessError = &stop.Message
 	}
 	return result
+}
+
+// explain runs the controls that the result of a cycle needs.
+func (r *Runner) explain(ctx context.Context, c *cycle, verdict metrics.Verdict) {
+	r.excuseOutside(ctx, c, verdict)
+	r.explainRefusals(ctx, c)
 }
 
 // EnterLab chooses the lab of the next attempt, and returns the context for its requests.

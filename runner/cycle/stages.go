@@ -74,6 +74,7 @@ func (c *cycle) run(ctx, stages context.Context) {
 	c.rec.recordInterruption(ctx, stages)
 	c.undoFaults(ctx)
 	c.logs.noteFaults()
+	c.noteOutside()
 	c.inspector.collectAssertions(ctx)
 	checkLab(c.plan.Lab, c.rec)
 }

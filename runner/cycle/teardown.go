@@ -39,9 +39,9 @@ func (c *cycle) stopNodes(ctx context.Context) {
 }
 
 // stopAndJudge stops the cluster like stopCluster, and returns the result of the cycle. For a failure, it also keeps the unusual output,
-// the requests, and the nodes' data. The data goes to dataDir, unless that is "". explainRefusals starts another cluster, so it is called
+// the requests, and the nodes' data. The data goes to dataDir, unless that is "". explain starts another cluster, so it is called
 // only once this one is gone.
-func (c *cycle) stopAndJudge(ctx context.Context, dataDir string, explainRefusals func(context.Context, *cycle)) Result {
+func (c *cycle) stopAndJudge(ctx context.Context, dataDir string, explain func(context.Context, *cycle, metrics.Verdict)) Result {
 	c.requests.end(ctx)
 	c.stopNodes(ctx)
 	checkLab(c.plan.Lab, c.rec)
@@ -57,7 +57,7 @@ func (c *cycle) stopAndJudge(ctx context.Context, dataDir string, explainRefusal
 	c.rec.extendTeardown(c.deployment.cleanup.run(ctx))
 	checkLab(c.plan.Lab, c.rec)
 	ended := c.rec.elapsed()
-	explainRefusals(ctx, c)
+	explain(ctx, c, judged.verdict)
 	c.rec.controlTime = c.rec.elapsed() - ended
 	if judged.problems != c.rec.countProblems() || len(h.Refusals) > 0 {
 		judged = c.rec.judge()

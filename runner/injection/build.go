@@ -10,6 +10,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/hook/callhook"
+	"chaosctl/cluster/hook/diskcalls"
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
@@ -43,6 +44,7 @@ func Build(b Blueprint) (*Harness, error) {
 	h.Hooks, _ = fault.Once(fault.Setup{Shared: &h.shared}, callhook.Key{}, callhook.Builder(h.addCleanup)) // it cannot fail
 	h.Hooks.Control = b.Control
 	h.Hooks.Disk = b.Disk
+	h.Hooks.Guard, _ = cluster.FactsOf(b.Server).Confinement.(diskcalls.Guard)
 	h.addCleanup(h.undo)
 	return h, nil
 }

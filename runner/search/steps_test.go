@@ -9,11 +9,12 @@ import (
 	"testing"
 
 	"chaosctl/metrics/profile"
+	"chaosctl/test/support/needs"
 )
 
 func TestEveryTargetGetsATry(t *testing.T) {
 	t.Parallel()
-	for _, nodes := range []int{1, 2, 3, 5} {
+	for _, nodes := range []int{3, 1, 2, 5}[:needs.Seeds(1, 4)] {
 		c := store()
 		c.failsAt = "file=index" // a bug must not hide the targets that follow it in a cycle
 		if nodes == 1 {

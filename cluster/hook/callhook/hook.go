@@ -17,7 +17,8 @@ type Key struct{}
 
 // Cluster holds the hooks of the nodes of one cluster. It is safe for concurrent use.
 type Cluster struct {
-	Control Control // set it before the first call of Node
+	Control Control         // set it before the first call of Node
+	Guard   diskcalls.Guard // likewise; may be nil
 	// Disk is history.ModelDisk or history.DriveDisk if power cuts must use that one, wherever the host has it.
 	Disk string
 
@@ -60,6 +61,7 @@ func (c *Cluster) Node(number int, dir string, wrapCommand func(change func(*exe
 	n := c.nodes[number]
 	if n == nil {
 		n = &Node{Filter: diskcalls.New(dir, c.Control.Filter), avoidsTracer: c.Control.AvoidsTracer, allowsRing: c.Control.AllowsRing}
+		n.Guard = c.Guard
 		c.nodes[number] = n
 		wrapCommand(n.Wrap)
 	}

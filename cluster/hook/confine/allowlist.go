@@ -7,7 +7,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
+
+	"chaosctl/internal/stdlib/each"
 )
 
 const anyHost = "*"
@@ -26,11 +29,30 @@ func splitAddress(text string) (host string, port uint16, ok bool) {
 
 // allowlist has the servers that the user has named.
 type allowlist struct {
-	entries  []string
+	entries []string
+	lookup  func(name string) []netip.Addr
+
+	mu       sync.Mutex              // guards resolved
 	resolved map[string][]netip.Addr // all addresses that a name has had so far
 }
 
-func (a allowlist) has(p peer) bool {
+func newAllowlist(reach Reach) *allowlist {
+	a := &allowlist{entries: reach.Allowed, lookup: lookupHere, resolved: map[string][]netip.Addr{}}
+	if reach.Outside != nil {
+		a.lookup = reach.Outside.Lookup
+	}
+	return a
+}
+
+func lookupHere(name string) []netip.Addr {
+	const lookupTimeout = 5 * time.Second
+	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
+	defer cancel()
+	found, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", name) // the result names the address that stays refused
+	return found
+}
+
+func (a *allowlist) has(p peer) bool {
 	if !p.internet.IsValid() {
 		return slices.Contains(a.entries, p.String())
 	}
@@ -41,24 +63,26 @@ func (a allowlist) has(p peer) bool {
 }
 
 // isHost looks a name up again for each new address, because that of a large service changes within minutes.
-func (a allowlist) isHost(host string, wanted netip.Addr) bool {
-	if host == anyHost || slices.Contains(a.resolved[host], wanted) {
-		return true
-	}
-	const lookupTimeout = 5 * time.Second
-	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
-	defer cancel()
-	found, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", host) // the result names the address that stays refused
+func (a *allowlist) isHost(host string, wanted netip.Addr) bool {
+	a.mu.Lock()
+	isKnown := slices.Contains(a.resolved[host], wanted)
+	a.mu.Unlock()
+	return host == anyHost || isKnown || slices.Contains(a.resolve(host), wanted)
+}
+
+// resolve returns the present addresses of a name.
+func (a *allowlist) resolve(name string) []netip.Addr {
+	found := each.Map(a.lookup(name), func(address netip.Addr) netip.Addr { return withoutWildcard(address.Unmap().WithZone("")) })
+	a.mu.Lock()
+	defer a.mu.Unlock()
 	for _, address := range found {
-		if address = withoutWildcard(address.Unmap().WithZone("")); !slices.Contains(a.resolved[host], address) {
-			a.resolved[host] = append(a.resolved[host], address)
-		}
+		a.resolved[name] = each.AppendNew(a.resolved[name], address)
 	}
-	return slices.Contains(a.resolved[host], wanted)
+	return found
 }
 
 // needsLookups reports whether a command may have to ask DNS for an allowed server.
-func (a allowlist) needsLookups() bool {
+func (a *allowlist) needsLookups() bool {
 	return slices.ContainsFunc(a.entries, func(entry string) bool {
 		host, _, ok := splitAddress(entry)
 		_, err := netip.ParseAddr(host)

@@ -3,7 +3,7 @@
 // A seccomp filter shows each call to this process before it runs. A Border decides about it, so that a stopped change has a name. Where
 // the kernel has Landlock, that also stops a removal, creation or truncation whose path another thread replaces meanwhile.
 // The same filter withholds signals for other processes. It keeps a command from all servers but its own, and those in its Reach.
-// StartGuarded applies only that last part.
+// StartGuarded applies only that last part, and a Cluster confines all processes of a service in the same way.
 // This guards against accidents, and not against hostile programs.
 package confine
 
@@ -20,7 +20,7 @@ import (
 // Border says what commands may change. Its paths are absolute and have no links.
 type Border struct {
 	Writable []string
-	// Protected is a folder that must not change, even within a writable one.
+	// Protected is a folder that must not change, even within a writable one. It may be empty.
 	Protected string
 	// IsProtected recognizes a file of that folder under another name.
 	IsProtected func(*unix.Stat_t) bool
@@ -72,6 +72,7 @@ func (b Border) permits(a *filecall.Access, t filecall.Target) bool {
 	switch {
 	case t.Path == "", isStream(a, t), b.Overlay != nil && b.Overlay.Discards(t.Path):
 		return true
+	case b.Protected == "":
 	case Contains(b.Protected, t.Path), t.Exists && b.IsProtected(&t.Stat):
 		return false
 	case a.Name == filecall.Rename && Contains(t.Path, b.Protected):
@@ -79,7 +80,7 @@ func (b Border) permits(a *filecall.Access, t filecall.Target) bool {
 	case strings.HasPrefix(t.Path, semaphores):
 		return true
 	}
-	return slices.ContainsFunc(b.Writable, func(dir string) bool { return Contains(dir, t.Path) })
+	return isWithin(b.Writable, t.Path)
 }
 
 // isStream reports whether a call sends data to something that stores none: a pipe, a terminal, /dev/null, or the settings of a process.

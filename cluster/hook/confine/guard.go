@@ -5,7 +5,9 @@ import (
 	"math"
 	"net"
 	"net/netip"
+	"os"
 	"slices"
+	"strings"
 	"sync"
 
 	"golang.org/x/sys/unix"
@@ -20,6 +22,12 @@ type Reach struct {
 	Allowed []string // the paths of sockets without links, and texts for which IsAddress holds
 	// Ports, if set, leaves the network open, apart from the addresses of this host that it selects.
 	Ports func(netip.AddrPort) bool
+
+	// The fields below may be nil.
+
+	Outside      Outside                   // leads to the allowed servers if the command is in a sandbox
+	IsOwn        func(netip.AddrPort) bool // selects addresses that belong to the run, whoever listens there
+	IsOwnProcess func(pid int) bool        // selects processes of the run that are not under this filter
 }
 
 // Connections are the servers outside a run to which a command has tried to connect.
@@ -33,12 +41,15 @@ type Connections struct {
 // One thread calls decide, in the network namespace of the command.
 type guard struct {
 	reach   Reach
-	allowed allowlist
+	allowed *allowlist
 	own     ownSockets
 	network uint64       // the inode of the namespace
 	hosts   []netip.Addr // of its interfaces
 	reveal  func(path string)
 	names   *nameServer // nil before the first lookup
+
+	isOwnSocket func(path string) bool // adds to own
+	listened    map[localPort]bool
 
 	mu   sync.Mutex // guards seen
 	seen Connections
@@ -48,8 +59,8 @@ type guard struct {
 func newGuard(reach Reach, reveal func(path string)) *guard {
 	g := &guard{
 		reach: reach, reveal: reveal, network: procs.NetworkOf(unix.Gettid()),
-		allowed: allowlist{entries: reach.Allowed, resolved: map[string][]netip.Addr{}},
-		own:     ownSockets{inodes: map[string]bool{}, paths: map[string]bool{}},
+		allowed: newAllowlist(reach), isOwnSocket: func(string) bool { return false }, listened: map[localPort]bool{},
+		own: ownSockets{inodes: map[string]bool{}, paths: map[string]bool{}, isOwnProcess: reach.IsOwnProcess},
 	}
 	addresses, _ := net.InterfaceAddrs() // without them, only loopback is this host
 	for _, address := range addresses {
@@ -61,10 +72,16 @@ func newGuard(reach Reach, reveal func(path string)) *guard {
 }
 
 // socketCalls returns those that a guard must see.
-func socketCalls() []seccomp.Match {
+func socketCalls() []seccomp.Match { return append(connectionCalls(), datagramCalls()...) }
+
+// connectionCalls are enough in a sandbox, which no datagram can leave.
+func connectionCalls() []seccomp.Match {
+	return []seccomp.Match{{Number: unix.SYS_CONNECT}, {Number: unix.SYS_BIND}, {Number: unix.SYS_LISTEN}}
+}
+
+func datagramCalls() []seccomp.Match {
 	return []seccomp.Match{
-		{Number: unix.SYS_CONNECT}, {Number: unix.SYS_SENDTO, Argument: sendtoSize, AnyBit: math.MaxUint32},
-		{Number: unix.SYS_SENDMSG}, {Number: unix.SYS_SENDMMSG}, {Number: unix.SYS_BIND}, {Number: unix.SYS_LISTEN},
+		{Number: unix.SYS_SENDTO, Argument: sendtoSize, AnyBit: math.MaxUint32}, {Number: unix.SYS_SENDMSG}, {Number: unix.SYS_SENDMMSG},
 	}
 }
 
@@ -75,6 +92,7 @@ func isSocketCall(number int) bool {
 func (g *guard) close() {
 	if g.names != nil {
 		g.names.close()
+		g.names = nil
 	}
 }
 
@@ -87,18 +105,34 @@ func (g *guard) take() Connections {
 	return seen
 }
 
+// peek is take, but keeps the connections.
+func (g *guard) peek() Connections {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return Connections{slices.Clone(g.seen.Servers), slices.Clone(g.seen.Refused), slices.Clone(g.seen.Vacant)}
+}
+
 func (g *guard) note(list *[]string, p peer) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	*list = withNew(*list, p.String())
 }
 
-func (g *guard) noteLookup(name string) {
+// resolve answers the query of a name server. It notes the name unless that may belong to an allowed server.
+func (g *guard) resolve(name string) []netip.Addr {
+	ownName, _ := os.Hostname() // Java and git ask for it, and need no answer
+	switch {
+	case isInDomain(name, ownName), strings.HasSuffix(name, ".arpa"):
+		return nil
+	case g.allowed.needsLookups():
+		return g.allowed.resolve(name)
+	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if !slices.ContainsFunc(g.seen.Refused, func(known string) bool { return isInDomain(name, known) }) {
 		g.seen.Refused = withNew(g.seen.Refused, name)
 	}
+	return nil
 }
 
 // forgetVacant follows a permitted connection. The command may have waited for that server, or tried ::1 before 127.0.0.1.
@@ -121,7 +155,7 @@ func (g *guard) decide(call seccomp.Call) seccomp.Decision {
 		return seccomp.Decision{}
 	}
 	for _, p := range peers {
-		if decision := g.decideOn(call, p); decision.Errno != 0 || decision.Skips {
+		if decision := g.decideOn(call, p); decision.IsFinal() {
 			return decision
 		}
 	}
@@ -139,15 +173,15 @@ func (g *guard) decideOn(call seccomp.Call, p peer) seccomp.Decision {
 		return g.decideOnPort(call, p)
 	}
 	mayBeGuarded := p.unknown == unreadable && call.Number == unix.SYS_CONNECT
-	if g.reach.Ports != nil && !mayBeGuarded {
+	if g.reach.Outside != nil || g.reach.Ports != nil && !mayBeGuarded {
 		return seccomp.Decision{}
 	}
-	return g.admit(p)
+	return g.admit(call, p)
 }
 
 func (g *guard) decideOnPath(call seccomp.Call, p peer) seccomp.Decision {
 	isSocket := p.file.Is(unix.S_IFSOCK)
-	if isSocket && g.own.ownerOfFile(p.file) == ownRun {
+	if isSocket && (g.isOwnSocket(p.file.Path) || g.own.ownerOfFile(p.file) == ownRun) {
 		return seccomp.Decision{}
 	}
 	for _, path := range []string{p.written, p.file.Path} {
@@ -155,7 +189,10 @@ func (g *guard) decideOnPath(call seccomp.Call, p peer) seccomp.Decision {
 			return decision
 		}
 	}
+	// A sandbox hides the /run of the host, where most servers have their sockets.
+	mayBeHidden := g.reach.Outside != nil && !p.file.Exists && Contains("/run", p.file.Path) && !p.isOfLibrary()
 	switch {
+	case mayBeHidden && g.reach.Outside.HasSocket(p.file.Path):
 	case !p.file.Exists:
 		return seccomp.Decision{Errno: cmp.Or(p.errno, unix.ENOENT)}
 	case !isSocket:
@@ -164,12 +201,15 @@ func (g *guard) decideOnPath(call seccomp.Call, p peer) seccomp.Decision {
 		g.reveal(p.file.Path)
 		return seccomp.Decision{}
 	}
-	return g.admit(p)
+	return g.admit(call, p)
 }
 
 func (g *guard) decideOnName(call seccomp.Call, p peer) seccomp.Decision {
 	g.own.addDescriptor(call.PID, descriptorOf(call)) // the call may give it a name, to which the server responds
-	if g.hasOwnNetwork(call.PID) {
+	if g.reach.Outside != nil && g.allowed.has(p) {
+		return g.admit(call, p)
+	}
+	if g.reach.Outside != nil || g.hasOwnNetwork(call.PID) {
 		return seccomp.Decision{}
 	}
 	switch g.own.ownerOfName(p.abstract) {
@@ -178,11 +218,17 @@ func (g *guard) decideOnName(call seccomp.Call, p peer) seccomp.Decision {
 	case ownRun:
 		return seccomp.Decision{}
 	default:
-		return g.admit(p)
+		return g.admit(call, p)
 	}
 }
 
 func (g *guard) decideOnPort(call seccomp.Call, p peer) seccomp.Decision {
+	if g.reach.IsOwn != nil && g.reach.IsOwn(p.internet) {
+		return seccomp.Decision{}
+	}
+	if g.reach.Outside != nil {
+		return g.decideInSandbox(call, p)
+	}
 	isLocal := p.internet.Addr().IsLoopback() || slices.Contains(g.hosts, p.internet.Addr())
 	isOpen := g.reach.Ports != nil && (!isLocal || !g.reach.Ports(p.internet))
 	if isOpen || p.internet.Addr().IsLoopback() && g.hasOwnNetwork(call.PID) {
@@ -215,7 +261,7 @@ func (g *guard) decideOnPort(call seccomp.Call, p peer) seccomp.Decision {
 		g.note(&g.seen.Vacant, p)
 		return seccomp.Decision{Errno: unix.ECONNREFUSED}
 	}
-	return g.admit(p)
+	return g.admit(call, p)
 }
 
 func (g *guard) decideOnDatagram(call seccomp.Call, p peer) seccomp.Decision {
@@ -227,26 +273,33 @@ func (g *guard) decideOnDatagram(call seccomp.Call, p peer) seccomp.Decision {
 	case isLookup && g.allowed.needsLookups():
 		return seccomp.Decision{}
 	case isLookup && isConnect:
-		return replaceSocket(call, func() (socket int, err error) {
-			if g.names == nil {
-				if g.names, err = startNameServer(g.noteLookup); err != nil {
-					return 0, err
-				}
-			}
-			return g.names.connect(p.family)
-		})
+		return g.connectToNameServer(call, p)
 	}
-	return g.admit(p)
+	return g.admit(call, p)
+}
+
+func (g *guard) connectToNameServer(call seccomp.Call, p peer) seccomp.Decision {
+	return replaceSocket(call, func() (socket int, err error) {
+		if g.names == nil {
+			if g.names, err = startNameServer(g.resolve); err != nil {
+				return 0, err
+			}
+		}
+		return g.names.connect(p.family)
+	})
 }
 
 // admit decides about a server outside the run.
-func (g *guard) admit(p peer) seccomp.Decision {
+func (g *guard) admit(call seccomp.Call, p peer) seccomp.Decision {
 	if !g.allowed.has(p) {
 		g.note(&g.seen.Refused, p)
 		return seccomp.Decision{Errno: unix.ECONNREFUSED}
 	}
 	g.note(&g.seen.Servers, p)
 	g.forgetVacant(p.internet.Port())
+	if g.reach.Outside != nil {
+		return g.connectOutside(call, p)
+	}
 	g.reveal(p.file.Path)
 	return seccomp.Decision{}
 }

@@ -19,10 +19,8 @@ type Guarded struct {
 
 // CheckGuard returns why StartGuarded cannot work on this host. It needs the same kind of thread.
 func CheckGuard() error {
-	const onlyRoot, none = "2", "3"
-	setting, _ := os.ReadFile("/proc/sys/kernel/yama/ptrace_scope") // a kernel may lack Yama
-	if scope := strings.TrimSpace(string(setting)); scope == none || scope == onlyRoot && os.Geteuid() != 0 {
-		return errors.New("kernel.yama.ptrace_scope forbids reading the memory of a child")
+	if err := canInspect(); err != nil {
+		return err
 	}
 	listener, err := seccomp.FilterThread([]seccomp.Match{{Number: unix.SYS_CONNECT}})
 	if err != nil {
@@ -31,6 +29,15 @@ func CheckGuard() error {
 	defer listener.Close()
 	if !listener.CanReplace() {
 		return errors.New("the kernel is older than Linux 5.9")
+	}
+	return nil
+}
+
+func canInspect() error {
+	const onlyRoot, none = "2", "3"
+	setting, _ := os.ReadFile("/proc/sys/kernel/yama/ptrace_scope") // a kernel may lack Yama
+	if scope := strings.TrimSpace(string(setting)); scope == none || scope == onlyRoot && os.Geteuid() != 0 {
+		return errors.New("kernel.yama.ptrace_scope forbids reading the memory of a child")
 	}
 	return nil
 }

@@ -4,38 +4,39 @@ import (
 	"errors"
 	"net"
 	"net/netip"
-	"os"
 	"strings"
 
 	"golang.org/x/net/dns/dnsmessage"
 	"golang.org/x/sys/unix"
+
+	"chaosctl/internal/network/dnsanswer"
 )
 
 const dnsPort = 53
 
-// nameServer refuses each query. It stands in for the real one, so that a result names api.example.com and not the address of a resolver.
+// nameServer refuses each query that a function does not answer. It stands in for the real one, so that a result names
+// api.example.com and not the address of a resolver.
 type nameServer struct {
 	socket *net.UDPConn
 	ended  chan struct{}
 }
 
 // startNameServer calls a function with the name in each query, before its response.
-func startNameServer(refuse func(name string)) (*nameServer, error) {
+func startNameServer(resolve func(name string) []netip.Addr) (*nameServer, error) {
 	socket, err := net.ListenUDP("udp4", net.UDPAddrFromAddrPort(netip.AddrPortFrom(loopback(), 0)))
 	if err != nil {
 		return nil, err
 	}
 	s := &nameServer{socket: socket, ended: make(chan struct{})}
-	go s.serve(refuse)
+	go s.serve(resolve)
 	return s, nil
 }
 
 // maxQuery is the size in bytes of the largest query without extensions (RFC 1035).
 const maxQuery = 512
 
-func (s *nameServer) serve(refuse func(name string)) {
+func (s *nameServer) serve(resolve func(name string) []netip.Addr) {
 	defer close(s.ended)
-	ownName, _ := os.Hostname() // Java and git ask for it, and need no answer
 	datagram := make([]byte, maxQuery)
 	for {
 		size, client, err := s.socket.ReadFromUDPAddrPort(datagram)
@@ -46,12 +47,11 @@ func (s *nameServer) serve(refuse func(name string)) {
 		if message.Unpack(datagram[:size]) != nil || len(message.Questions) == 0 {
 			continue
 		}
-		name := strings.TrimSuffix(message.Questions[0].Name.String(), ".")
-		if !isInDomain(name, ownName) && !strings.HasSuffix(name, ".arpa") {
-			refuse(name)
-		}
 		message.Response = true
-		message.RCode = dnsmessage.RCodeRefused
+		message.RecursionAvailable = true
+		if !dnsanswer.Add(&message, resolve) {
+			message.RCode = dnsmessage.RCodeRefused
+		}
 		if response, err := message.Pack(); err == nil {
 			_, _ = s.socket.WriteToUDPAddrPort(response, client) // the client may have ended
 		}

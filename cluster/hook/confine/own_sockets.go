@@ -31,6 +31,8 @@ const (
 type ownSockets struct {
 	inodes map[string]bool
 	paths  map[string]bool
+
+	isOwnProcess func(pid int) bool // as in Reach
 }
 
 func (o ownSockets) addDescriptor(thread, descriptor int) {
@@ -86,10 +88,16 @@ func (o ownSockets) ownerOfPort(to netip.AddrPort, isUDP bool) owner {
 	if len(exact) == 0 {
 		exact = wildcards
 	}
+	isUnknown := func(l procs.Listener) bool { return !o.inodes[l.Inode()] }
+	if o.isOwnProcess != nil && slices.ContainsFunc(exact, isUnknown) {
+		for l := range procs.Holders(exact, o.isOwnProcess) {
+			o.inodes[l.Inode()] = true
+		}
+	}
 	switch {
 	case len(exact) == 0:
 		return nobody
-	case slices.ContainsFunc(exact, func(l procs.Listener) bool { return !o.inodes[l.Inode()] }):
+	case slices.ContainsFunc(exact, isUnknown):
 		return outsider
 	}
 	return ownRun

@@ -113,6 +113,10 @@ func findFile(thread int, path string) (filecall.Target, syscall.Errno) {
 	}
 	file, err := filecall.ResolveInOwnRoot(thread, path)
 	errno, _ := errors.AsType[syscall.Errno](err)
+	if errno == unix.ENOENT { // the path ends at the first folder that is missing
+		_, rest, _ := strings.Cut(path, "/"+filepath.Base(file.Path)+"/")
+		file.Path = filepath.Join(file.Path, rest)
+	}
 	return file, errno
 }
 

@@ -25,9 +25,18 @@ const (
 	WithoutFilter      // nodes start without it, so rules act only on the drive
 )
 
+// Guard has a filter of its own, which a process cannot have beside that of a node. So the node's filter does its work too.
+type Guard interface {
+	// Adopt keeps the guard's filter from a command. It returns the calls that Decide must see, and whether the command may start without.
+	Adopt(cmd *exec.Cmd) (matches []seccomp.Match, isRequired bool)
+	Decide(seccomp.Call) seccomp.Decision
+}
+
 // Filter decides about the system calls of a node. Faults and the profile share it, because the kernel allows one listener per process.
 // The calls of the node fail if this process ends.
 type Filter struct {
+	Guard Guard // may be nil; set it before the first start
+
 	dir     string
 	mode    Mode
 	closing context.Context //nolint:containedctx // it stands for the life of the filter
@@ -163,8 +172,13 @@ func (d *Filter) Wrap(cmd *exec.Cmd) error {
 	gates := d.gates
 	d.gates = nil
 	d.newest = run
-	if len(run.calls) == 0 && len(gates) == 0 || cmd.Err != nil {
+	if len(run.calls) == 0 && len(gates) == 0 && d.mode != WithoutFilter || cmd.Err != nil {
 		return cmd.Err
+	}
+	run.matches = options.Matches
+	d.addGuard(cmd, run, &options)
+	if len(options.Matches) == 0 && len(gates) == 0 {
+		return nil
 	}
 	ours, theirs, err := seccomp.Sockets()
 	if err != nil {
@@ -172,7 +186,7 @@ func (d *Filter) Wrap(cmd *exec.Cmd) error {
 	}
 	_ = d.socket.Close() // of the start before, if there was one
 	d.socket = theirs
-	options.DropsAdmin = len(run.calls) > 0 && seccomp.LendAdmin(cmd.SysProcAttr)
+	options.DropsAdmin = len(options.Matches) > 0 && seccomp.LendAdmin(cmd.SysProcAttr)
 	wrap(cmd, theirs, options)
 	d.serving.Go(func() {
 		listener := d.accept(run, ours)
@@ -187,6 +201,19 @@ func (d *Filter) Wrap(cmd *exec.Cmd) error {
 		}
 	})
 	return nil
+}
+
+// addGuard lets the filter of a run serve the guard. A run that must show whether it works without a filter gets only a required one.
+func (d *Filter) addGuard(cmd *exec.Cmd, run *Run, options *seccomp.Options) {
+	if d.Guard == nil {
+		return
+	}
+	matches, isRequired := d.Guard.Adopt(cmd)
+	if len(matches) > 0 && (isRequired || d.mode != WithoutFilter) {
+		run.guard = d.Guard
+		options.Matches = slices.Concat(options.Matches, matches)
+		options.IsOptional = options.IsOptional && !isRequired
+	}
 }
 
 // accept returns the listener of a run, or nil if it has no filter or does not start.

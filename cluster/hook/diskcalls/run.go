@@ -17,7 +17,9 @@ type Run struct {
 
 	filter    *Filter
 	ended     chan struct{}
-	calls     []string // that its filter sees
+	calls     []string        // that its filter sees
+	matches   []seccomp.Match // of those calls
+	guard     Guard           // nil unless the filter also serves one
 	canHold   bool
 	decoder   *filecall.Decoder
 	observers []*Observer
@@ -55,10 +57,17 @@ func (r *Run) Observe(o Observer) (stop func()) {
 func (r *Run) Ended() <-chan struct{} { return r.ended }
 
 func (r *Run) decide(call seccomp.Call) seccomp.Decision {
+	var guarded seccomp.Decision
+	if r.guard != nil {
+		guarded = r.guard.Decide(call)
+	}
 	d := r.filter
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	r.watchSignals(call)
+	if guarded.IsFinal() || !slices.ContainsFunc(r.matches, func(m seccomp.Match) bool { return m.Selects(call) }) {
+		return guarded
+	}
 	if call.Number == unix.SYS_IO_URING_SETUP && d.refusesRing {
 		d.ringRefusedAt = cmp.Or(d.ringRefusedAt, time.Now())
 		return seccomp.Decision{Errno: unix.ENOSYS}

@@ -66,9 +66,19 @@ const (
 
 // OtherEffects returns the system calls that have an effect, besides those behind Changes.
 func OtherEffects() []int {
+	return append(OtherChanges(), unix.SYS_MMAP, unix.SYS_MPROTECT, unix.SYS_MSYNC, unix.SYS_SYNC, unix.SYS_IO_URING_SETUP, unix.SYS_IO_SETUP)
+}
+
+// Moves returns the system calls that give a file another name, or a further one.
+func Moves() []int {
+	all := []int{unix.SYS_RENAMEAT, unix.SYS_RENAMEAT2, sysRename, unix.SYS_LINKAT, sysLink}
+	return slices.DeleteFunc(all, func(number int) bool { return number < 0 })
+}
+
+// OtherChanges returns those of OtherEffects that can create a name or change an attribute.
+func OtherChanges() []int {
 	all := []int{
 		unix.SYS_OPENAT2, unix.SYS_MKDIRAT, unix.SYS_LINKAT, unix.SYS_SYMLINKAT, sysMkdir, sysLink, sysSymlink, unix.SYS_MKNODAT, sysMknod,
-		unix.SYS_MMAP, unix.SYS_MPROTECT, unix.SYS_MSYNC, unix.SYS_SYNC, unix.SYS_IO_URING_SETUP, unix.SYS_IO_SETUP,
 	}
 	for _, c := range attributeCalls() {
 		all = append(all, c.number)

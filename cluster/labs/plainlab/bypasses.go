@@ -73,9 +73,7 @@ func (n *network) keepNew(open []procs.Connection) []procs.Connection {
 }
 
 func (n *network) nodeAt(address netip.AddrPort) int {
-	return slices.IndexFunc(n.machine.endpoints, func(e endpoint) bool {
-		return e.hasInSlot(int(address.Port())) && address.Addr().IsLoopback() || !e.IgnoresHost && address.Addr() == e.host()
-	})
+	return slices.IndexFunc(n.machine.endpoints, func(e endpoint) bool { return e.has(address) })
 }
 
 // programOf returns the node or the caller whose program a process belongs to. It leaves out the steps and the clients of chaosctl.

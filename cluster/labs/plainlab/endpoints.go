@@ -50,6 +50,11 @@ func (e endpoint) hasInSlot(port int) bool {
 	return 0 <= offset && offset < portsPerSlot
 }
 
+// has reports whether an address is reserved for the endpoint.
+func (e endpoint) has(address netip.AddrPort) bool {
+	return e.hasInSlot(int(address.Port())) && address.Addr().IsLoopback() || !e.IgnoresHost && address.Addr() == e.host()
+}
+
 // port returns the port for clients, or 0 if it is unknown.
 func (e endpoint) port() int {
 	if e.TakesPort {
@@ -71,9 +76,6 @@ func (e endpoint) destinations() []netip.AddrPort {
 	all := []netip.AddrPort{e.at(e.port())}
 	for _, port := range e.OtherPorts {
 		all = append(all, e.at(port))
-	}
-	for _, port := range e.LocalhostPorts {
-		all = append(all, netip.AddrPortFrom(localhost(), uint16(port)), netip.AddrPortFrom(netip.IPv6Loopback(), uint16(port)))
 	}
 	return all
 }

@@ -37,10 +37,10 @@ func TestCheckRefusesOnlyAServerThatCouldGetRequests(t *testing.T) {
 	if err := place.Check(t.Context()); err != nil {
 		t.Errorf("with the same port at other addresses: %v", err)
 	}
-	binding.LocalhostPorts = []int{binding.Port}
+	binding.IgnoresHost = true
 	err := place.Check(t.Context())
 	if _, ok := errors.AsType[*lab.UnavailableError](err); !ok || !strings.Contains(err.Error(), other.String()) {
-		t.Errorf("with commands that connect to localhost: %v", err)
+		t.Errorf("with nodes that listen on localhost: %v", err)
 	}
 }
 

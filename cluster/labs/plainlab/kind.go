@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"chaosctl/cluster/disk/simdisk"
+	"chaosctl/cluster/hook/confine"
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/labs/hostprobe"
 	"chaosctl/cluster/labs/sandboxlab"
@@ -40,6 +41,11 @@ func Kind(service system.Kind, size int) lab.Kind {
 func check(ctx context.Context, service system.Kind, nodes int) error {
 	if err := procs.CheckMarks(); err != nil {
 		return unavailable(service, err)
+	}
+	if service.IsConfined {
+		if err := procs.OnSpareThread(confine.CheckGuard); err != nil {
+			return &lab.UnavailableError{Err: confine.Unconfined(err)}
+		}
 	}
 	var claims claim.Set
 	defer claims.Release()

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/hook/confine"
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/labs/sandboxlab"
 	"chaosctl/cluster/system"
@@ -138,7 +139,11 @@ func (l *plainLab) NewCluster(server cluster.Server, configs []cluster.NodeConfi
 		return nil, err
 	}
 	l.network.relays.closeAll()
-	machine := sandboxlab.WithKeyring(l.machine, l.network.keyring, server, configs, l.network.isCalled())
+	confinement, err := sandboxlab.Confine(server, configs, confine.Options{IsOwn: l.isOwnAddress, IsOwnProcess: l.family.InFamily})
+	if err != nil {
+		return nil, err
+	}
+	machine := sandboxlab.WithKeyring(confinedMachine{l.machine, confinement}, l.network.keyring, server, configs, l.network.isCalled())
 	runtime := guardedRuntime{sandboxlab.NewRuntime(machine, len(configs)), l}
 	configs = slices.Clone(configs)
 	for i := range configs {
@@ -151,10 +156,15 @@ func (l *plainLab) NewCluster(server cluster.Server, configs []cluster.NodeConfi
 	}
 	nodes, err := cluster.New(server, runtime, l.network.adopt(configs), cluster.Options{LogDir: logDir})
 	if err != nil {
-		return nil, err
+		return nil, errors.Join(err, confinement.Close())
 	}
 	l.current.Store(nodes)
-	return plainCluster{nodes, runtime.Nodes(nodes)}, nil
+	return plainCluster{nodes, runtime.Nodes(nodes), confinement}, nil
+}
+
+// isOwnAddress recognizes the ports of the nodes and their relays, on which no other program may listen.
+func (l *plainLab) isOwnAddress(to netip.AddrPort) bool {
+	return slices.ContainsFunc(slices.Concat(l.endpoints, l.network.relays.own), func(e endpoint) bool { return e.has(to) })
 }
 
 func (l *plainLab) Close() error {
@@ -166,7 +176,6 @@ func (l *plainLab) Close() error {
 		server.close()
 	}
 	l.files.Close()
-	l.machine.spawner.Close()
 	l.stopReaping()
 	l.claims.Release()
 	return nil
@@ -194,7 +203,12 @@ func (r guardedRuntime) AwaitOwnPort(ctx context.Context, n cluster.NodeConfig) 
 
 type plainCluster struct {
 	*cluster.Cluster
-	nodes []lab.Node
+	nodes       []lab.Node
+	confinement *confine.Cluster
+}
+
+func (c plainCluster) Close(ctx context.Context) error {
+	return errors.Join(c.Cluster.Close(ctx), c.confinement.Close())
 }
 
 func (c plainCluster) Nodes() []lab.Node { return c.nodes }

@@ -9,17 +9,17 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"chaosctl/cluster/hook/confine"
 	"chaosctl/internal/linux/procs"
 )
 
 // markOf returns the mark of a node's processes. Clients have that of the family itself.
 func markOf(family procs.Mark, node int) procs.Mark { return family.Member(node + 1) }
 
-// machine is a sandboxlab.Machine that tells the processes of nodes apart by their marks.
+// machine tells the processes of nodes apart by their marks.
 type machine struct {
 	endpoints []endpoint
 	family    procs.Mark
-	spawner   *procs.Thread // the death signal of a process follows the thread that has started it
 	starter   procs.Starter
 	owners    []atomic.Pointer[func(pid int) bool] // by node
 }
@@ -28,7 +28,6 @@ func newMachine(endpoints []endpoint, family procs.Mark) *machine {
 	return &machine{
 		endpoints: endpoints,
 		family:    family,
-		spawner:   procs.NewThread(func() {}, errors.New("the lab is closed")),
 		owners:    make([]atomic.Pointer[func(int) bool], len(endpoints)),
 	}
 }
@@ -38,15 +37,21 @@ func (m *machine) Address(node int) string { return m.endpoints[node].String() }
 // HostPID has nothing to translate.
 func (m *machine) HostPID(int) (int, error) { return 0, errors.ErrUnsupported }
 
+// confinedMachine is the sandboxlab.Machine of one cluster.
+type confinedMachine struct {
+	*machine
+	confinement *confine.Cluster
+}
+
 // Start gives the first process of a node a session in place of its process group: see Owns.
-func (m *machine) Start(ctx context.Context, node int, cmd *exec.Cmd) error {
+func (m confinedMachine) Start(ctx context.Context, node int, cmd *exec.Cmd) error {
 	mark := markOf(m.family, node)
 	if a := cmd.SysProcAttr; a != nil && a.Setpgid {
 		a.Setpgid = false
 		a.Setsid = true
 		m.owners[node].Store(new(mark.Owner()))
 	}
-	return m.spawner.Do(ctx, func() error { return m.starter.Start(cmd, mark) })
+	return m.confinement.Run(ctx, cmd, func() error { return m.starter.Start(cmd, mark) })
 }
 
 // Owns leaves out the session of this process. It has the steps of nodes, and clients, which inherit the mark of a node that starts

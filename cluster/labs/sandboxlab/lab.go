@@ -11,11 +11,11 @@ import (
 	"sync/atomic"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/hook/confine"
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/labs/hostprobe"
 	"chaosctl/cluster/process/lifecycle"
 	"chaosctl/cluster/sandbox"
-	"chaosctl/internal/linux/privatetmp"
 	"chaosctl/internal/network/keyring"
 	"chaosctl/internal/network/silence"
 	"chaosctl/internal/stdlib/each"
@@ -47,11 +47,7 @@ func Kind() lab.Kind {
 			if err != nil {
 				return nil, err
 			}
-			tmp, err := privatetmp.Mount()
-			if err != nil {
-				return nil, errors.Join(err, built.Close())
-			}
-			return sandboxLab{network: built, tmp: tmp, keyring: keys}, nil
+			return sandboxLab{network: built, outside: &sandbox.Outside{}, keyring: keys}, nil
 		},
 	}
 }
@@ -81,11 +77,13 @@ func ProbeProgram() cluster.Program {
 }
 
 // New returns the lab of a sandbox's network.
-func New(built *sandbox.Network) lab.Lab { return sandboxLab{network: built} }
+func New(built *sandbox.Network) lab.Lab {
+	return sandboxLab{network: built, outside: &sandbox.Outside{}}
+}
 
 type sandboxLab struct {
 	network *sandbox.Network
-	tmp     *privatetmp.Dir  // nil if the clusters use the /tmp of the host
+	outside *sandbox.Outside
 	keyring *keyring.Keyring // may be nil
 
 	hasCaller bool // see CallerHost
@@ -97,17 +95,22 @@ func (l sandboxLab) Network() lab.Network {
 }
 func (l sandboxLab) Isolate(node int) error { return l.network.Isolate(node) }
 func (l sandboxLab) Rejoin(node int) error  { return l.network.Rejoin(node) }
-func (l sandboxLab) Close() error           { return errors.Join(l.network.Close(), l.tmp.Close()) }
-
-// Tmp returns the /tmp of the clusters.
-func (l sandboxLab) Tmp() *privatetmp.Dir { return l.tmp }
+func (l sandboxLab) Close() error           { return l.network.Close() }
 
 func (l sandboxLab) NewCluster(server cluster.Server, configs []cluster.NodeConfig, logDir string) (lab.Cluster, error) {
-	if cluster.FactsOf(server).Tmp == privatetmp.Host {
-		if err := l.tmp.Share(); err != nil {
-			return nil, err
-		}
+	confinement, err := Confine(server, configs, confine.Options{Outside: l.outside, IsOwn: isOwnAddress(server, len(configs))})
+	if err != nil {
+		return nil, err
 	}
+	l.network.ResolveOthersWith(confinement.Resolve)
+	c, err := l.newCluster(server, configs, logDir, confinement)
+	if err != nil {
+		return nil, errors.Join(err, confinement.Close())
+	}
+	return c, nil
+}
+
+func (l sandboxLab) newCluster(server cluster.Server, configs []cluster.NodeConfig, logDir string, confinement *confine.Cluster) (lab.Cluster, error) {
 	var aliases [][]string
 	if named, ok := server.(aliased); ok {
 		aliases = named.Aliases()
@@ -122,7 +125,7 @@ func (l sandboxLab) NewCluster(server cluster.Server, configs []cluster.NodeConf
 	for node, s := range standIns {
 		aliases[node] = slices.Concat(aliases[node], s.Names)
 	}
-	machine, aliases := l.placeUnits(WithKeyring(l.network, l.keyring, server, configs, l.hasCaller), len(configs), aliases)
+	machine, aliases := l.placeUnits(WithKeyring(confinedMachine{l.network, confinement}, l.keyring, server, configs, l.hasCaller), len(configs), aliases)
 	if err := l.network.Grow(len(aliases)); err != nil {
 		return nil, err
 	}
@@ -140,7 +143,8 @@ func (l sandboxLab) NewCluster(server cluster.Server, configs []cluster.NodeConf
 	if err != nil {
 		return nil, err
 	}
-	c := localCluster{Cluster: nodes, nodes: runtime.Nodes(nodes), tmp: l.tmp, silencer: runtime.silencer, stopNames: func() error { return nil }}
+	c := localCluster{Cluster: nodes, nodes: runtime.Nodes(nodes), confinement: confinement, silencer: runtime.silencer}
+	c.stopNames = func() error { return nil }
 	if aliases == nil {
 		return c, nil
 	}
@@ -160,18 +164,18 @@ type aliased interface{ Aliases() [][]string }
 
 type localCluster struct {
 	*cluster.Cluster
-	nodes      []lab.Node
-	tmp        *privatetmp.Dir
-	silencer   silence.Silencer
-	stopNames  func() error
-	closePorts func() // may be nil
+	nodes       []lab.Node
+	confinement *confine.Cluster
+	silencer    silence.Silencer
+	stopNames   func() error
+	closePorts  func() // may be nil
 }
 
 func (c localCluster) Close(ctx context.Context) error {
 	if c.closePorts != nil {
 		defer c.closePorts()
 	}
-	return errors.Join(c.Cluster.Close(ctx), c.silencer.Reset(ctx), c.stopNames(), c.tmp.Reset())
+	return errors.Join(c.Cluster.Close(ctx), c.silencer.Reset(ctx), c.stopNames(), c.confinement.Close())
 }
 
 func (c localCluster) Nodes() []lab.Node { return c.nodes }

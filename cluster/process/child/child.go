@@ -242,6 +242,7 @@ func childEnv() []string {
 		"LC_ALL=C",
 		"GOTRACEBACK=single", // the stacks of other goroutines would push a panic out of the last lines
 		userenv.ImageCacheVariable + "=" + userenv.ImageCache(),
+		userenv.ShareVariable + "=" + strings.Join(userenv.Shared(), ":"),
 	}, private.Environment()...)
 }
 

@@ -50,5 +50,5 @@ func joinWithOwnProc(pid int) error {
 	if err := cmp.Or(err, join(pid, "mnt"), unix.Unshare(unix.CLONE_NEWNS)); err != nil {
 		return err
 	}
-	return cmp.Or(unix.MoveMount(proc, "", unix.AT_FDCWD, "/proc", unix.MOVE_MOUNT_F_EMPTY_PATH), protectProc())
+	return cmp.Or(unix.MoveMount(proc, "", unix.AT_FDCWD, "/proc", unix.MOVE_MOUNT_F_EMPTY_PATH), makePrivate("/proc"), protectProc())
 }

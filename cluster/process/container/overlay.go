@@ -11,7 +11,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/internal/files/nodepath"
-	"chaosctl/internal/linux/privatetmp"
 	"chaosctl/internal/linux/procs"
 )
 
@@ -34,7 +33,7 @@ func (d *disk) mountOverlay(lower, upper, target string, isImage bool) error {
 		return err
 	}
 	escape := strings.NewReplacer(`\`, `\\`, ",", `\,`, ":", `\:`).Replace
-	options := fmt.Sprintf("lowerdir=%s,upperdir=%s,workdir=%s,index=off", escape(privatetmp.OnHost(lower)), escape(upper), escape(work))
+	options := fmt.Sprintf("lowerdir=%s,upperdir=%s,workdir=%s,index=off", escape(lower), escape(upper), escape(work))
 	if procs.InUserNamespace() {
 		options += ",userxattr"
 	} else if !isImage { // Docker can rename the folders of a bind mount, but not those of an image
@@ -71,8 +70,11 @@ func (d *disk) mountPersistent(name, target string, mount func(at string) error)
 	if err != nil {
 		return err
 	}
-	return cmp.Or(unix.MoveMount(tree, "", unix.AT_FDCWD, target, unix.MOVE_MOUNT_F_EMPTY_PATH), unix.Close(tree))
+	return cmp.Or(unix.MoveMount(tree, "", unix.AT_FDCWD, target, unix.MOVE_MOUNT_F_EMPTY_PATH), makePrivate(target), unix.Close(tree))
 }
+
+// makePrivate keeps later mounts below a path from appearing in the sandbox, whose mounts are shared.
+func makePrivate(path string) error { return unix.Mount("", path, "", unix.MS_REC|unix.MS_PRIVATE, "") }
 
 // persistentOverlay returns the overlay that other containers use, or else a new one, because faults change the files below it. With
 // index=off the kernel allows that, and it is safe because no process uses the earlier ones.

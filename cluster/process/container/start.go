@@ -37,7 +37,7 @@ func (t Task) start() error {
 		return serviceError{err}
 	}
 	unix.Umask(0o022)
-	if err := cmp.Or(os.MkdirAll(bundle, 0o755), unix.Unshare(unix.CLONE_NEWNS)); err != nil {
+	if err := cmp.Or(os.MkdirAll(bundle, 0o755), unix.Unshare(unix.CLONE_NEWNS), makePrivate("/")); err != nil {
 		return fmt.Errorf("create a mount namespace: %w", err)
 	}
 	if err := unix.Mount("tmpfs", bundle, "tmpfs", 0, "mode=755"); err != nil {

@@ -70,6 +70,11 @@ func (t Task) Command() *exec.Cmd {
 	return cmd
 }
 
+// IsTask reports whether a command is that of a Task, even after another program has wrapped it.
+func IsTask(cmd *exec.Cmd) bool {
+	return slices.ContainsFunc(cmd.Env, func(entry string) bool { return strings.HasPrefix(entry, taskVariable+"=") })
+}
+
 // state returns a path for the newest container of a node. /run ends with the sandbox.
 func (t Task) state(name string) string {
 	return filepath.Join(stateFolder, shortHash(t.Disk), name)

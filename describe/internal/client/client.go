@@ -31,6 +31,8 @@ type Config struct {
 	Addresses []string      // host and port of each node
 	WorkDir   string        // gets the Python helper, and client.log with the stderr of the client
 	Timeout   time.Duration // for opening a connection, and for the answer to a request
+	// Start takes the place of exec.Cmd.Start.
+	Start func(*exec.Cmd) error
 	// Node returns the node with a number, name or address.
 	Node func(name string) (node int, found bool)
 }
@@ -123,7 +125,7 @@ func (c *Client) latest() (p *process, isLive bool, err error) {
 		return nil, false, errClosed
 	}
 	if c.current == nil || wait.IsClosed(c.current.ended) {
-		c.current, c.idle = startProcess(c.command(), c.config.Timeout, c.log, c.recordEnd), map[int][]connection{}
+		c.current, c.idle = startProcess(c.command(), c.config, c.log, c.recordEnd), map[int][]connection{}
 		go limitStart(c.current)
 	}
 	return c.current, c.current.alive.Err() == nil, nil

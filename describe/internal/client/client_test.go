@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"reflect"
 	"strings"
@@ -31,6 +32,7 @@ func config(t *testing.T, timeout time.Duration, command ...string) client.Confi
 	// The test's client never uses the addresses.
 	return client.Config{
 		Command: command, Dir: "testdata", WorkDir: t.TempDir(), Timeout: timeout, Addresses: []string{"127.0.0.1:80", "[::1]:81", "127.0.0.1:1"},
+		Start: (*exec.Cmd).Start,
 	}
 }
 

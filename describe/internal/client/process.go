@@ -46,21 +46,21 @@ type process struct {
 }
 
 // startProcess starts a run. The function gets the reason for its end, before ended is closed.
-func startProcess(cmd *exec.Cmd, timeout time.Duration, log io.Writer, onEnd func(error)) *process {
-	p := &process{greeted: make(chan struct{}), ended: make(chan struct{}), timeout: timeout, pending: map[int]chan answer{}}
+func startProcess(cmd *exec.Cmd, config Config, log io.Writer, onEnd func(error)) *process {
+	p := &process{greeted: make(chan struct{}), ended: make(chan struct{}), timeout: config.Timeout, pending: map[int]chan answer{}}
 	p.alive, p.kill = context.WithCancelCause(context.Background())
 	go func() {
 		defer close(p.ended)
 		runtime.LockOSThread() // Pdeathsig follows the thread that started the child, so no other goroutine may end it
 		defer runtime.UnlockOSThread()
-		p.kill(p.run(cmd, log))
+		p.kill(p.run(cmd, config.Start, log))
 		onEnd(context.Cause(p.alive))
 	}()
 	return p
 }
 
 // run returns why the client ended.
-func (p *process) run(cmd *exec.Cmd, log io.Writer) error {
+func (p *process) run(cmd *exec.Cmd, start func(*exec.Cmd) error, log io.Writer) error {
 	requests, stdin, err := os.Pipe()
 	if err != nil {
 		return fmt.Errorf("start the client: %w", err)
@@ -75,7 +75,7 @@ func (p *process) run(cmd *exec.Cmd, log io.Writer) error {
 	p.stdin = stdin
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = requests, stdout, io.MultiWriter(lastWords, log)
 	cmd.SysProcAttr, cmd.WaitDelay = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}, outputDelay
-	err = cmd.Start()
+	err = start(cmd)
 	_, _ = requests.Close(), stdout.Close() // the client has its own
 	if err != nil {
 		script := cmd.Path

@@ -12,6 +12,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/describe/internal/expand"
 	"chaosctl/internal/input/bounded"
+	"chaosctl/internal/linux/procs"
 	"chaosctl/internal/network/portguard"
 )
 
@@ -85,16 +86,15 @@ func (o *output) Write(text []byte) (int, error) {
 func (o *output) String() string { return string(bytes.Join(o.pieces, nil)) }
 
 // runAsClient returns a function that runs commands in the network of the clients. It calls sent, unless that is nil, after the start.
-func runAsClient(sent func()) cluster.RunFunc {
+func runAsClient(start func(*exec.Cmd) error, sent func()) cluster.RunFunc {
 	return func(ctx context.Context, cmd *exec.Cmd) error {
-		runtime.LockOSThread() // Pdeathsig follows the thread that starts the child, so no other goroutine may end it
-		defer runtime.UnlockOSThread()
-		cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+		defer procs.Tie(cmd)()
+		cmd.SysProcAttr.Setpgid = true
 		cmd.WaitDelay = pipeDelay
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		if err := cmd.Start(); err != nil {
+		if err := start(cmd); err != nil {
 			return err
 		}
 		defer context.AfterFunc(ctx, func() { _ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) })()

@@ -24,7 +24,7 @@ func TestCommandOutlivesOtherThreads(t *testing.T) {
 			<-locked
 		}
 	}
-	if err := runAsClient(endThreads)(t.Context(), cmd); err != nil {
+	if err := runAsClient((*exec.Cmd).Start, endThreads)(t.Context(), cmd); err != nil {
 		t.Error(err)
 	}
 }

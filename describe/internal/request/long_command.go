@@ -14,7 +14,7 @@ import (
 const maxEnd = 64 << 10
 
 // captureEnd runs a test tool where the clients run, and returns the end of its output. It ends the tool's children too.
-func captureEnd(ctx context.Context, cmd *exec.Cmd) (Response, error) {
+func captureEnd(ctx context.Context, cmd *exec.Cmd, start func(*exec.Cmd) error) (Response, error) {
 	if cmd.Err != nil {
 		return Response{isUnseen: true}, cmd.Err
 	}
@@ -27,7 +27,7 @@ func captureEnd(ctx context.Context, cmd *exec.Cmd) (Response, error) {
 	stop := func() bool { return false }
 	// The tree includes children with a process group of their own, such as a browser, but only while their parent lives.
 	killTreeAtEnd := func() { stop = context.AfterFunc(ctx, func() { procs.KillTrees(cmd.Process.Pid) }) }
-	err := runAsClient(killTreeAtEnd)(context.WithoutCancel(ctx), cmd)
+	err := runAsClient(start, killTreeAtEnd)(context.WithoutCancel(ctx), cmd)
 	stop()
 	if cmd.Process == nil {
 		return Response{isUnseen: true}, err

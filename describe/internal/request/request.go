@@ -178,6 +178,8 @@ type Transport struct {
 	TLS  func(expand.Variables) (*tls.Config, error)
 	// ClientCommand and NodeCommand expand a command. Mistakes are in its Err.
 	ClientCommand, NodeCommand func(text string, v expand.Variables) *exec.Cmd
+	// Start starts a ClientCommand, as exec.Cmd.Start does.
+	Start func(*exec.Cmd) error
 	// Method calls the persistent client, which has a timeout of its own.
 	Method func(ctx context.Context, node int, name string, args []string, sent func()) (json.RawMessage, cluster.WriteResult)
 }
@@ -277,9 +279,9 @@ func (r *Request) runCommand(ctx context.Context, t Transport, c Call, limit int
 	case r.rules.OnNode:
 		got, err = capture(ctx, cmd, limit, c.Run)
 	case r.rules.keepsEnd:
-		got, err = captureEnd(ctx, cmd)
+		got, err = captureEnd(ctx, cmd, t.Start)
 	default:
-		got, err = capture(ctx, cmd, limit, runAsClient(c.Sent))
+		got, err = capture(ctx, cmd, limit, runAsClient(t.Start, c.Sent))
 	}
 	got.command = words
 	return got, err

@@ -42,12 +42,16 @@ type tree struct {
 
 // New returns a view that covers nothing yet. It keeps its layers at an empty folder.
 func New(dir string) (*View, error) {
+	if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""); err != nil {
+		return nil, os.NewSyscallError("mount", err)
+	}
+	return newView(dir)
+}
+
+func newView(dir string) (*View, error) {
 	mounts, err := mountinfo.GetMounts(nil)
 	if err != nil {
 		return nil, err
-	}
-	if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""); err != nil {
-		return nil, os.NewSyscallError("mount", err)
 	}
 	if err := unix.Mount("tmpfs", dir, "tmpfs", 0, "mode=0700"); err != nil {
 		return nil, os.NewSyscallError("mount tmpfs", err)
@@ -76,8 +80,7 @@ func (v *View) Cover(path string) error {
 	for dir := path; dir != "/" && !v.hasMountsBelow(dir); dir = filepath.Dir(dir) {
 		root = dir
 	}
-	isKernel := contains("/proc", path) || contains("/sys", path) || contains("/dev", path) && !contains("/dev/shm", path)
-	if root == "" || isKernel {
+	if root == "" || isOfKernel(path) {
 		return fmt.Errorf("%s has mounts below it, or belongs to the kernel", path)
 	}
 	lower, err := os.OpenFile(root, unix.O_PATH|unix.O_DIRECTORY, 0)
@@ -92,6 +95,10 @@ func (v *View) Cover(path string) error {
 	v.seedFolders(path)
 	v.isStale = true
 	return nil
+}
+
+func isOfKernel(path string) bool {
+	return contains("/proc", path) || contains("/sys", path) || contains("/dev", path) && !contains("/dev/shm", path)
 }
 
 func (v *View) probe(t *tree) error {

@@ -119,6 +119,11 @@ func ListenersIn(pid int) (found []Listener) {
 	return slices.DeleteFunc(found, func(l Listener) bool { return own[l.inode] == nil })
 }
 
+// TCPListenersNear is TCPListeners for the network namespace of a process.
+func TCPListenersNear(pid int) []Listener {
+	return append(readListeners(dirOf(pid), "tcp"), readListeners(dirOf(pid), "tcp6")...)
+}
+
 // ListensOnTCP reports whether a process listens on a TCP port, in any network namespace. It asks the sockets themselves. Where the
 // host forbids that, it reads the tables in /proc, which takes milliseconds.
 func ListensOnTCP(pid, pidfd int) bool {
@@ -129,8 +134,7 @@ func ListensOnTCP(pid, pidfd int) bool {
 			continue
 		}
 		if err != nil {
-			all := append(readListeners(dirOf(pid), "tcp"), readListeners(dirOf(pid), "tcp6")...)
-			return slices.ContainsFunc(all, func(l Listener) bool { return own[l.inode] != nil })
+			return slices.ContainsFunc(TCPListenersNear(pid), func(l Listener) bool { return own[l.inode] != nil })
 		}
 		listens := isTCPListener(fd)
 		if _ = unix.Close(fd); listens {

@@ -14,6 +14,18 @@ type Match struct {
 	Equals   uint32 `json:",omitempty"`
 }
 
+// Selects reports whether the kernel would report a call because of this match.
+func (m Match) Selects(call Call) bool {
+	switch argument := uint32(call.Args[m.Argument]); {
+	case int(m.Number) != call.Number:
+		return false
+	case m.Equals != 0:
+		return argument == m.Equals
+	default:
+		return m.AnyBit == 0 || argument&m.AnyBit != 0
+	}
+}
+
 // Offsets in struct seccomp_data.
 const (
 	offsetNumber    = 0

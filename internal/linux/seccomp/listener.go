@@ -42,6 +42,9 @@ type Decision struct {
 	Replace *Replacement
 }
 
+// IsFinal reports whether the call does not run.
+func (d Decision) IsFinal() bool { return d.Errno != 0 || d.Result != 0 || d.Skips }
+
 // Replacement puts a file in place of a descriptor of another process. The listener closes its own copy.
 type Replacement struct {
 	File        *os.File
@@ -151,7 +154,7 @@ func (l *Listener) serveOne(decide func(Call) Decision) error {
 		d.Errno = l.replace(n.id, *d.Replace)
 	}
 	answer := response{id: n.id, value: d.Result, errno: -int32(d.Errno)}
-	if d.Errno == 0 && d.Result == 0 && !d.Skips {
+	if !d.IsFinal() {
 		answer.flags = unix.SECCOMP_USER_NOTIF_FLAG_CONTINUE
 	}
 	if d.Admit == nil {

@@ -21,7 +21,6 @@ import (
 	"chaosctl/faults/fault"
 	"chaosctl/internal/input/secret"
 	"chaosctl/internal/linux/claim"
-	"chaosctl/internal/linux/privatetmp"
 	"chaosctl/internal/network/portguard"
 	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/history"
@@ -46,6 +45,7 @@ type Task struct {
 	Discovery  *attach.Discovery  `json:"discovery,omitempty"`
 	Images     []image.Pin        `json:"images,omitempty"`
 	FaultFiles []runner.FaultFile `json:"fault_files,omitempty"`
+	Allowed    []string           `json:"allow,omitempty"`       // as in runner.Campaign
 	LogDir     string             `json:"log_dir,omitempty"`     // for the output of the nodes, an absolute path
 	Attached   bool               `json:"attached,omitempty"`    // the service runs already
 	MayDisturb bool               `json:"may_disturb,omitempty"` // a node of such a service may be restarted, and get faults
@@ -110,7 +110,7 @@ func Run[Result any](ctx context.Context, executable string, t Task, stop <-chan
 func (t Task) campaign() runner.Campaign {
 	return runner.Campaign{
 		Selection: t.Selection, Set: t.Set, FaultFiles: t.FaultFiles, Agents: t.Agents, Hosts: t.Hosts, Binary: t.Binary, Images: t.Images,
-		SecretSources: t.SecretSources, Secrets: t.Secrets, Discovery: t.Discovery,
+		SecretSources: t.SecretSources, Secrets: t.Secrets, Discovery: t.Discovery, Allowed: t.Allowed,
 	}
 }
 
@@ -191,7 +191,6 @@ func (t Task) run(ctx context.Context, r runner.Registry, emit func(any) error) 
 	if err := t.removeLogs(); err != nil {
 		return err
 	}
-	c.LogDir = privatetmp.OnHost(t.LogDir)
 	if len(t.Clients) > 0 {
 		return c.withNodes(ctx, func() error { return c.measure(ctx, emit) })
 	}
@@ -270,7 +269,7 @@ func (c *testCluster) start(ctx context.Context) error {
 	}
 	ctx, cancel := c.ReadyContext(ctx)
 	defer cancel()
-	return c.nodes.Start(ctx)
+	return cluster.WithRefusals(c.server, c.nodes.Start(ctx))
 }
 
 func (c *testCluster) configs() []cluster.NodeConfig {

@@ -16,7 +16,6 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/files/private"
-	"chaosctl/internal/linux/privatetmp"
 	"chaosctl/metrics/history"
 )
 
@@ -41,10 +40,9 @@ func (t Task) logFiles() []string {
 	if t.LogDir == "" {
 		return nil
 	}
-	dir := privatetmp.OnHost(t.LogDir)
-	paths := []string{filepath.Join(dir, "client.log")}
+	paths := []string{filepath.Join(t.LogDir, "client.log")}
 	for node := range t.Nodes {
-		paths = append(paths, filepath.Join(dir, history.NodeName(node)+".log"))
+		paths = append(paths, filepath.Join(t.LogDir, history.NodeName(node)+".log"))
 	}
 	return paths
 }

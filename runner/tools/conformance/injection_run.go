@@ -120,13 +120,6 @@ func (t *injectionRun) start(ctx context.Context) error {
 	}
 	t.push(func(context.Context) error { return os.RemoveAll(dir) })
 	t.configs = cycle.NodeConfigs(t.lab, t.settings, dir)
-	if connector, ok := t.server.(cluster.Connector); ok {
-		disconnect, err := connector.Connect(ctx, t.configs, dir)
-		if err != nil {
-			return err
-		}
-		t.push(func(context.Context) error { return disconnect() })
-	}
 	t.harness, err = injection.Build(injection.Blueprint{
 		Lab: t.lab, Server: t.server, Configs: t.configs, LogDir: dir, Program: t.program, NextProgram: t.next,
 	})
@@ -134,6 +127,13 @@ func (t *injectionRun) start(ctx context.Context) error {
 		return err
 	}
 	t.push(t.harness.Close)
+	if connector, ok := t.server.(cluster.Connector); ok {
+		disconnect, err := connector.Connect(ctx, t.configs, dir)
+		if err != nil {
+			return err
+		}
+		t.push(func(context.Context) error { return disconnect() })
+	}
 	t.nodes = t.harness.Cluster
 	prepared, err := t.harness.Prepare(ctx, t.fault)
 	if err != nil {

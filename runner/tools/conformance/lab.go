@@ -59,6 +59,10 @@ func checkLab(ctx context.Context, r runner.Registry, c runner.Campaign, emit fu
 	}
 	defer func() { err = errors.Join(err, b.lab.Close()) }()
 	t, configs := &labTrial{bench: b}, cycle.NodeConfigs(b.lab, b.settings, dir)
+	if t.cluster, err = b.lab.NewCluster(b.server, configs, dir); err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, t.cluster.Close(context.WithoutCancel(ctx))) }()
 	if connector, ok := b.server.(cluster.Connector); ok {
 		disconnect, connectErr := connector.Connect(ctx, configs, dir)
 		if connectErr != nil {
@@ -66,10 +70,6 @@ func checkLab(ctx context.Context, r runner.Registry, c runner.Campaign, emit fu
 		}
 		defer func() { err = errors.Join(err, disconnect()) }()
 	}
-	if t.cluster, err = b.lab.NewCluster(b.server, configs, dir); err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, t.cluster.Close(context.WithoutCancel(ctx))) }()
 	for _, check := range []struct {
 		name  string
 		needs lab.Capability

@@ -7,13 +7,12 @@ import (
 	"net"
 	"os"
 	"os/exec"
-	"syscall"
 
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/labs/sandboxlab"
-	"chaosctl/internal/linux/privatetmp"
+	"chaosctl/cluster/sandbox"
 	"chaosctl/internal/linux/procs"
 	"chaosctl/internal/network/relay"
 	"chaosctl/runner/tools/up/callers"
@@ -104,19 +103,14 @@ func (c *caller) forward(ctx context.Context, client *net.TCPConn, address strin
 	relay.Join(client, server)
 }
 
-// start calls a function on the thread from which a command must start. The disks are the folders of the nodes. A sandbox hides the
-// covered sockets.
-func (c *caller) start(cmd *exec.Cmd, user command, disks, covered []string, start func() error) error {
+// start calls a function on the thread from which a command must start. A sandbox hides the covered sockets.
+func (c *caller) start(cmd *exec.Cmd, covered []string, start func() error) error {
 	if !c.hasOwnNetwork() {
 		return c.onOwnThread(start)
 	}
-	if user.UID != os.Geteuid() { // the sandbox shows the user as root, and many programs refuse to run as that
-		cmd.SysProcAttr.Cloneflags = syscall.CLONE_NEWUSER
-		cmd.SysProcAttr.UidMappings = []syscall.SysProcIDMap{{ContainerID: user.UID, HostID: os.Geteuid(), Size: 1}}
-		cmd.SysProcAttr.GidMappings = []syscall.SysProcIDMap{{ContainerID: user.GID, HostID: os.Getegid(), Size: 1}}
-	}
+	sandbox.KeepUser(cmd.SysProcAttr)
 	return c.onOwnThread(func() error {
-		err := ownMounts(disks)
+		err := ownMounts()
 		if err == nil {
 			err = coverSockets(covered)
 		}
@@ -127,14 +121,11 @@ func (c *caller) start(cmd *exec.Cmd, user command, disks, covered []string, sta
 	})
 }
 
-// ownMounts gives the calling thread the /tmp of the host, because a reset empties that of the nodes. It drops its copies of their
-// simulated drives, which would keep unsynced data alive through a power cut.
-func ownMounts(disks []string) error {
+// ownMounts keeps the mounts of the calling thread from the sandbox. Those of the sandbox still reach it, so that no copy of a simulated
+// drive keeps unsynced data alive through a power cut.
+func ownMounts() error {
 	if err := unix.Unshare(unix.CLONE_FS | unix.CLONE_NEWNS); err != nil {
 		return err
 	}
-	for _, disk := range disks {
-		_ = unix.Unmount(disk, unix.MNT_DETACH) // with the disk model, it is no mount
-	}
-	return unix.Mount(privatetmp.OnHost("/tmp"), "/tmp", "", unix.MS_BIND|unix.MS_REC, "")
+	return unix.Mount("", "/", "", unix.MS_REC|unix.MS_SLAVE, "")
 }

@@ -20,7 +20,6 @@ import (
 	"chaosctl/cluster/process/child"
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/linux/privatetmp"
 	"chaosctl/internal/network/keyring"
 	"chaosctl/internal/network/portguard"
 	"chaosctl/internal/stdlib/wait"
@@ -204,7 +203,7 @@ func (h *host) newSession(ctx context.Context, catalog *live.Catalog, opened lab
 	}
 	h.callers = callers.New(h.caller.do)
 	config := live.Config{
-		Blueprint: b, Catalog: catalog, Settings: c.Settings, Dir: h.Dir, Logs: privatetmp.OnHost(h.Logs), Loopback: h.Loopback,
+		Blueprint: b, Catalog: catalog, Settings: c.Settings, Dir: h.Dir, Logs: h.Logs, Loopback: h.Loopback,
 		Redactor: h.parent.Redactor, Callers: h.callers, IsOutside: h.isServedFromOutside(), IsSaved: h.Saves,
 		UpdatePorts: func() {
 			h.follower.update()

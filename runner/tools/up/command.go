@@ -16,7 +16,6 @@ const signalStatus = 128
 type command struct {
 	Path, Dir   []byte
 	Args, Env   [][]byte
-	UID, GID    int
 	HasTerminal bool
 }
 
@@ -24,7 +23,7 @@ func newCommand(o Options, hasTerminal bool) command {
 	toBytes := func(text string) []byte { return []byte(text) }
 	return command{
 		Path: toBytes(o.Path), Dir: toBytes(o.Dir), Args: each.Map(o.Args, toBytes), Env: each.Map(o.Env, toBytes),
-		UID: os.Geteuid(), GID: os.Getegid(), HasTerminal: hasTerminal,
+		HasTerminal: hasTerminal,
 	}
 }
 

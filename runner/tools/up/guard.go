@@ -69,14 +69,14 @@ func coverSockets(paths []string) error {
 // startCommand returns a function that gives the servers which the command could not reach.
 func (h *host) startCommand(ctx context.Context, cmd *exec.Cmd, session *live.Session, nodes api.Cluster, routes Routes) (refused func() []string, _ error) {
 	if !h.Guarding.IsFiltered {
-		return func() []string { return nil }, h.caller.start(cmd, h.Command, session.Disks(), h.Guarding.Covered, cmd.Start)
+		return func() []string { return nil }, h.caller.start(cmd, h.Guarding.Covered, cmd.Start)
 	}
 	reach := confine.Reach{
 		Allowed: h.Guarding.Allowed, Ports: h.guardedPorts(session, nodes, routes),
 		Gateway: gateway(func(to confine.Destination) (func(*net.TCPConn), bool) { return h.route(ctx, session, routes, to) }),
 	}
 	var guarded *confine.Guarded
-	err := h.caller.start(cmd, h.Command, session.Disks(), nil, func() (err error) {
+	err := h.caller.start(cmd, nil, func() (err error) {
 		guarded, err = confine.StartGuarded(cmd, reach)
 		return err
 	})

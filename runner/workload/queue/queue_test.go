@@ -15,6 +15,7 @@ import (
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 	"chaosctl/runner/workload/queue"
+	"chaosctl/test/support/needs"
 )
 
 const (
@@ -222,9 +223,9 @@ func expectVerdicts(t *testing.T, as func(*broker) cluster.Server, defects map[s
 	t.Helper()
 	_, hasOffsets := as(nil).(cluster.Log)
 	for defect, want := range defects {
-		seeds := uint64(10)
+		seeds := needs.Seeds(2, 10)
 		if len(want) == 0 && !hasOffsets {
-			seeds = 100
+			seeds = needs.Seeds(10, 100)
 		}
 		for seed := range seeds {
 			synctest.Test(t, func(t *testing.T) {

@@ -32,7 +32,6 @@ func TestApplicationStartsAsOnALaptop(t *testing.T) {
 	w.writeText(t, "settings", "export REDIS_HOST=localhost\r\nREPLACED=no\r\nMAILER="+credential+"\r\n")
 	run(0, "check-system app.yaml")
 	run(0, "run --system app.yaml --id a --cycles 1 --writes 40 --fault drop_acks(request=SADD*,count=1,for=2s)")
-	run(4, "run --system app.yaml --lab plain --cycles 1 --fault kill", "REDIS_HOST names localhost")
 	isRedacted := false
 	err := filepath.WalkDir(filepath.Join(w.dir, "runs"), func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.Type().IsRegular() {

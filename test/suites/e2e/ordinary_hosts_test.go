@@ -20,40 +20,6 @@ func (p project) edit(name, from, to string) {
 	p.save(name, strings.Replace(text, from, to, 1))
 }
 
-func TestRenameFromTmp(t *testing.T) {
-	t.Parallel()
-	const upload = `upload = "/tmp/chaosctl-upload-" + os.urandom(8).hex()
-open(upload, "w").close()
-try:
-    os.rename(upload, path + ".upload")
-except OSError as error:
-    os.unlink(upload)
-    sys.exit(MESSAGE)
-rows = {}`
-	for name, c := range map[string]struct {
-		message, key string
-		status       int
-		wantNote     string
-	}{
-		"reported": {message: "str(error)", wantNote: "ran again with the host's /tmp"},
-		"silent":   {message: "1", status: 3, wantNote: `add "tmp: host"`},
-		"host":     {message: "1", key: "tmp: host\n"},
-		"private":  {message: "str(error)", key: "tmp: private\n", status: 3},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			p := newProject(t, "none")
-			p.edit("store.py", "rows = {}", strings.Replace(upload, "MESSAGE", c.message, 1))
-			p.save("store.yaml", snapshotsDescription+c.key)
-			s := p.ask(c.status, "run", "--system", "store.yaml", "--fault", "kill", "--cycles", "2", "--parallel", "1")
-			notes := strings.Join(s.Notes, "\n")
-			if !strings.Contains(notes, c.wantNote) || c.wantNote == "" && strings.Contains(notes, "/tmp") {
-				t.Errorf("got the notes %q, want %q", notes, c.wantNote)
-			}
-		})
-	}
-}
-
 func TestUsersBelowAPrivateHome(t *testing.T) {
 	t.Parallel()
 	needRoot(t)

@@ -108,8 +108,8 @@ func TestPlainDescribedServiceSmoke(t *testing.T) {
 		status    int
 		want      string
 	}{
-		"own port":        {"127.0.0.1 {{.Port}} daemon", 0, "runs on the host's network"},
-		"own address":     {fmt.Sprint("{{.Host}} ", port, " none"), 0, "runs on the host's network"},
+		"own port":        {"127.0.0.1 {{.Port}} daemon", 0, "using the plain lab"},
+		"own address":     {fmt.Sprint("{{.Host}} ", port, " none"), 0, "using the plain lab"},
 		"ignored address": {fmt.Sprint("127.0.0.1 ", port, " {{.Host}}"), 4, "cannot share the network"},
 	} {
 		t.Run(name, func(t *testing.T) {

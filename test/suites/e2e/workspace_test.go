@@ -114,6 +114,7 @@ func (w workspace) command(t *testing.T, u user, args ...string) *exec.Cmd {
 	// The shim of a version manager may need a second for each start of Python.
 	cmd.Env = []string{"PATH=/usr/bin:" + os.Getenv("PATH"), "HOME=" + w.dir, "TMPDIR=" + w.tmp}
 	cmd.Env = append(cmd.Env, "CHAOSCTL_SUBORDINATE_IDS=none") // whether the user has some depends on the host
+	cmd.Env = append(cmd.Env, "CHAOSCTL_SHARE="+w.dir)         // services keep notes there; confinement_test.go does without
 	if int(u) != os.Getuid() {
 		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uint32(u), Gid: uint32(u)}}
 	}

@@ -15,7 +15,7 @@
     - [traffic, "", "how the nodes [talk to each other](#traffic)"]
     - [up, "", "what [your own tests](#up) find under `chaosctl up`"]
     - [log, "", "your own [words for a crash](#log) in a node's log"]
-    - [tmp, "private, until a rename fails", "`private` gives each cluster its own `/tmp`; `host` shares that of the host"]
+    - [tmp, private, "`private` gives each cluster its own `/tmp`; `host` shares that of the host"]
     - [vars, "", "[settings and secrets](#vars) for templates; a string is the default"]
 
 - title: What clients do

@@ -30,6 +30,14 @@ func Long(tb testing.TB) {
 	}
 }
 
+// Seeds returns how many seeds a random test uses: a few for each change, and many with the build tag long.
+func Seeds(few, many uint64) uint64 {
+	if hasLongTag {
+		return many
+	}
+	return few
+}
+
 // Root skips a test unless IsRoot.
 func Root(tb testing.TB) {
 	tb.Helper()

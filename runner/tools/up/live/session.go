@@ -13,7 +13,6 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/input/secret"
-	"chaosctl/internal/stdlib/each"
 	"chaosctl/runner/cycle"
 	"chaosctl/runner/injection"
 	"chaosctl/runner/tools/up/api"
@@ -101,13 +100,6 @@ func (s *Session) closeCurrent(ctx context.Context) (unreported, err error) {
 	d.endFaults()
 	unreported = d.unreported()
 	return unreported, d.close(ctx)
-}
-
-// Disks returns the folders of the running cluster's nodes.
-func (s *Session) Disks() []string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return each.Map(s.current.configs, func(n cluster.NodeConfig) string { return n.Dir })
 }
 
 // Server returns the adapter of the nodes.
