@@ -70,9 +70,7 @@ func (p *process) runBesideCluster(t *testing.T, c chaos.Campaign) {
 		Executable: executable, Path: executable, Args: testArguments(executable, t.Name()), Dir: p.dir,
 		Env: append(os.Environ(), testVariable+"="+t.Name()), Streams: [3]*os.File{input, output, output},
 		Progress: func(string) {}, Ready: func(api.Cluster) {}, Warn: func(problem string) { t.Error(problem) },
-		Refused: func(servers []string) {
-			t.Log("refused connections to servers of the host:", strings.Join(servers, ", "))
-		},
+		Refused: func(note string) { t.Log(note) },
 	})
 	printed, err := os.ReadFile(output.Name())
 	must(t, err)

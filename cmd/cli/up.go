@@ -10,7 +10,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"text/tabwriter"
@@ -18,7 +17,6 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/cluster/hook/confine"
 	"chaosctl/internal/cli/termtext"
 	"chaosctl/internal/files/private"
 	"chaosctl/internal/stdlib/wait"
@@ -26,7 +24,6 @@ import (
 	"chaosctl/runner/campaign"
 	"chaosctl/runner/catalog"
 	"chaosctl/runner/event"
-	"chaosctl/runner/tools/crashcommand"
 	"chaosctl/runner/tools/up"
 	"chaosctl/runner/tools/up/api"
 	"chaosctl/runner/tools/up/live"
@@ -38,8 +35,8 @@ const upHelp = `Usage: chaosctl up [--system SYSTEM] [FLAGS] [-- COMMAND...]
 
 SYSTEM needs no workload. COMMAND, or else a shell, gets the addresses of the nodes in CHAOS_ADDRESS and CHAOS_ROLE_ADDRESS.
 It starts faults with the pytest fixture chaos, with chaosctl inject, or over HTTP at CHAOS_URL. The cluster ends with it.
-The ports of the roles on localhost, and the usual Unix sockets of databases, lead to the cluster and not to your own servers.
-See docs/guides/own-tests.md.
+The ports of the roles on localhost, and the usual Unix sockets of databases, lead to the cluster. Connections to any other server are
+refused, unless --allow names it. See docs/guides/own-tests.md.
 
 EXAMPLES
    chaosctl up --system app.yaml -- pytest
@@ -63,7 +60,7 @@ func upCommand(env Env) *cli.Command {
 			&cli.StringFlag{Name: flagBinNext, Usage: "let the fault upgrade change to `PROGRAM`"},
 			&cli.StringSliceFlag{Name: flagWithout, Usage: "do not prepare the nodes for the kind `FAULT`; repeat the flag for more kinds"},
 			&cli.DurationFlag{Name: flagMaxRecovery, DefaultText: ofSystem(runner.DefaultMaxRecovery), Usage: "wait at least `DURATION` for a node after a fault"},
-			&cli.StringSliceFlag{Name: flagAllow, Usage: "let the command reach the Unix socket of the host at `PATH`; all turns the filter on its connections off"},
+			allowFlag(),
 			&cli.StringFlag{Name: flagLogs, Usage: "keep the logs of the nodes in `FOLDER`"},
 			&cli.BoolFlag{Name: flagServe, Usage: "run no command: print the variables for tests on this host as JSON, and keep the cluster until stdin ends"},
 			binFlag(), setFlag(), faultFileFlag(), pluginsFlag(), labFlag(env), outputFlag(formatText, formatJSON),
@@ -86,9 +83,6 @@ func runUp(env Env, c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if !o.Serves && !slices.Contains(o.Allowed, up.AllowAll) {
-		warnings = append(warnings, guardWarnings(plan)...)
-	}
 	env.warn(warnings)
 	if err := env.fetchImages(c, &plan.Campaign, plan.Service()); err != nil {
 		return err
@@ -105,10 +99,7 @@ func runUp(env Env, c *cli.Context) error {
 	}
 	var problems []error // they wait until the terminal is restored
 	o.Warn = func(problem string) { problems = append(problems, errors.New(problem)) }
-	o.Refused = func(servers []string) {
-		problems = append(problems, fmt.Errorf("the command can reach no server of the host, so chaosctl refused its connections to %s; "+
-			"use the address of a node, or give a socket to --%s", strings.Join(servers, ", "), flagAllow))
-	}
+	o.Refused = o.Warn
 	status, err := plan.Run(c.Context, o)
 	env.warn(problems)
 	if reason, ok := errors.AsType[*event.StopReason](err); ok {
@@ -125,45 +116,12 @@ func runUp(env Env, c *cli.Context) error {
 	return &failure{status: status}
 }
 
-// guardWarnings says what is lost on a host that cannot filter connections.
-func guardWarnings(plan *up.Plan) []error {
-	switch err := up.CheckGuard(); {
-	case err == nil:
-		return nil
-	case plan.SharesHost():
-		return []error{fmt.Errorf("localhost is the real host here, so use the addresses in the variables, such as CHAOS_ADDRESS: %w", err)}
-	default:
-		return []error{fmt.Errorf("no Unix socket leads to the cluster here, and only the present ones of the host are hidden: %w", err)}
-	}
-}
-
-// allowedSockets returns the values of --allow, with paths in the form that the guard compares.
-func allowedSockets(c *cli.Context) (allowed []string, _ error) {
-	for _, target := range expandAll(c.StringSlice(flagAllow)) {
-		info, err := os.Stat(target)
-		switch {
-		case c.Bool(flagServe):
-			return nil, usageError("--%s applies to a command, and --%s runs none", flagAllow, flagServe)
-		case target == up.AllowAll, strings.HasPrefix(target, "@"):
-			allowed = append(allowed, target)
-		case target == "", confine.IsAddress(target), err == nil && info.Mode().Type() != os.ModeSocket:
-			return nil, usageError("--%s: %q must be the path of a Unix socket, @NAME or %s", flagAllow, target, up.AllowAll)
-		default:
-			allowed = append(allowed, crashcommand.Resolve(target))
-		}
-	}
-	return allowed, nil
-}
-
 // upOptions describes the command.
 func upOptions(env Env, c *cli.Context) (o up.Options, err error) {
 	o = up.Options{Executable: env.Executable, Args: c.Args().Slice(), Env: os.Environ(), Signals: env.Signals}
 	afterDashes := max(0, len(env.Args)-len(ownArguments(env.Args))-1)
 	if len(o.Args) != afterDashes {
 		return o, usageError("give the system with --system, and a command only after --, as in: chaosctl up --system app.yaml -- pytest")
-	}
-	if o.Allowed, err = allowedSockets(c); err != nil {
-		return o, err
 	}
 	o.Serves = c.Bool(flagServe)
 	if o.Serves && len(o.Args) > 0 {

@@ -75,7 +75,7 @@ func Programs(r runner.Registry) []cluster.Program {
 	programs = append(programs, agent.Programs()...)
 	programs = append(programs, hostprobe.Programs()...)
 	programs = append(programs, tracer.Programs()...)
-	programs = append(programs, fault.FilterProgram(), simdisk.Program(), container.Program(), up.Serve(extend))
+	programs = append(programs, fault.FilterProgram(), simdisk.Program(), container.Program(), up.Serve(extend), up.PytestGuard())
 	for _, k := range r.Faults {
 		programs = append(programs, k.Programs...)
 	}

@@ -20,8 +20,6 @@ import (
 type Reach struct {
 	Gateway Gateway  // may be nil; it wins against Allowed
 	Allowed []string // the paths of sockets without links, and texts for which IsAddress holds
-	// Ports, if set, leaves the network open, apart from the addresses of this host that it selects.
-	Ports func(netip.AddrPort) bool
 
 	// The fields below may be nil.
 
@@ -50,6 +48,7 @@ type guard struct {
 
 	isOwnSocket func(path string) bool // adds to own
 	listened    map[localPort]bool
+	isOnlyLimit bool // the command has the files of the host, so it reaches the sockets among them even from a sandbox
 
 	mu   sync.Mutex // guards seen
 	seen Connections
@@ -172,11 +171,23 @@ func (g *guard) decideOn(call seccomp.Call, p peer) seccomp.Decision {
 		p.internet = netip.AddrPortFrom(withoutWildcard(p.internet.Addr()), p.internet.Port())
 		return g.decideOnPort(call, p)
 	}
-	mayBeGuarded := p.unknown == unreadable && call.Number == unix.SYS_CONNECT
-	if g.reach.Outside != nil || g.reach.Ports != nil && !mayBeGuarded {
+	if g.mayPassUnknown(call, p) {
 		return seccomp.Decision{}
 	}
 	return g.admit(call, p)
+}
+
+// mayPassUnknown decides about an address that has another family, or cannot be read.
+func (g *guard) mayPassUnknown(call seccomp.Call, p peer) bool {
+	isInSandbox := g.reach.Outside != nil
+	switch {
+	case !g.isOnlyLimit || p.unknown != Unreadable:
+		return isInSandbox
+	case call.Number == unix.SYS_CONNECT: // it may name a socket of the host
+		return false
+	}
+	// The processes of a browser hide their memory, and talk to each other with sendmsg.
+	return isInSandbox || !isUDPSocket(call.PID, descriptorOf(call))
 }
 
 func (g *guard) decideOnPath(call seccomp.Call, p peer) seccomp.Decision {
@@ -230,8 +241,7 @@ func (g *guard) decideOnPort(call seccomp.Call, p peer) seccomp.Decision {
 		return g.decideInSandbox(call, p)
 	}
 	isLocal := p.internet.Addr().IsLoopback() || slices.Contains(g.hosts, p.internet.Addr())
-	isOpen := g.reach.Ports != nil && (!isLocal || !g.reach.Ports(p.internet))
-	if isOpen || p.internet.Addr().IsLoopback() && g.hasOwnNetwork(call.PID) {
+	if p.internet.Addr().IsLoopback() && g.hasOwnNetwork(call.PID) {
 		return seccomp.Decision{}
 	}
 	isUDP := isUDPSocket(call.PID, descriptorOf(call))
@@ -297,11 +307,14 @@ func (g *guard) admit(call seccomp.Call, p peer) seccomp.Decision {
 	}
 	g.note(&g.seen.Servers, p)
 	g.forgetVacant(p.internet.Port())
-	if g.reach.Outside != nil {
-		return g.connectOutside(call, p)
+	switch {
+	case g.reach.Outside == nil, g.isOnlyLimit && p.file.Exists:
+		g.reveal(p.file.Path)
+		return seccomp.Decision{}
+	case call.Number != unix.SYS_CONNECT: // only a connected socket can be brought into a sandbox
+		return seccomp.Decision{Errno: unix.EOPNOTSUPP}
 	}
-	g.reveal(p.file.Path)
-	return seccomp.Decision{}
+	return g.connectOutside(call, p)
 }
 
 // hasOwnNetwork reports whether the command has made a namespace, in which the host has no socket.

@@ -34,7 +34,8 @@ type peer struct {
 	unknown  string          // describes an address that cannot be read, or has another family
 }
 
-const unreadable = "an address of a process that cannot be inspected"
+// Unreadable stands for the server of a call whose memory the guard may not read.
+const Unreadable = "an address of a process that cannot be inspected"
 
 // peersOf returns the addresses in a call. It leaves out those that lead to no other process.
 func peersOf(call seccomp.Call) (peers []peer) {
@@ -69,7 +70,7 @@ func peersOf(call seccomp.Call) (peers []peer) {
 	}
 	headers := filecall.ReadMemory(call.PID, call.Args[1], messages*headerSize)
 	if len(headers) < addressEnd {
-		return []peer{{unknown: unreadable}}
+		return []peer{{unknown: Unreadable}}
 	}
 	for header := range slices.Chunk(headers, headerSize) {
 		if len(header) >= addressEnd {
@@ -86,7 +87,7 @@ func readPeer(thread int, pointer uint64, size uint32) (p peer) {
 	}
 	address := filecall.ReadMemory(thread, pointer, int(min(size, unix.SizeofSockaddrUnix)))
 	if len(address) <= familySize {
-		return peer{unknown: unreadable}
+		return peer{unknown: Unreadable}
 	}
 	rest := address[familySize:]
 	p.family = int(binary.NativeEndian.Uint16(address))

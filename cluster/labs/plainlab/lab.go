@@ -43,6 +43,7 @@ type plainLab struct {
 	files        keyring.Memory
 	current      atomic.Pointer[cluster.Cluster]
 	claims       claim.Set
+	isOfTests    func(pid int) bool // may be nil
 	stopReaping  func()
 	stopWatching func()
 	watching     sync.WaitGroup
@@ -139,7 +140,7 @@ func (l *plainLab) NewCluster(server cluster.Server, configs []cluster.NodeConfi
 		return nil, err
 	}
 	l.network.relays.closeAll()
-	confinement, err := sandboxlab.Confine(server, configs, confine.Options{IsOwn: l.isOwnAddress, IsOwnProcess: l.family.InFamily})
+	confinement, err := sandboxlab.Confine(server, configs, confine.Options{IsOwn: l.isOwnAddress, IsOwnProcess: l.isOwnProcess})
 	if err != nil {
 		return nil, err
 	}
@@ -165,6 +166,13 @@ func (l *plainLab) NewCluster(server cluster.Server, configs []cluster.NodeConfi
 // isOwnAddress recognizes the ports of the nodes and their relays, on which no other program may listen.
 func (l *plainLab) isOwnAddress(to netip.AddrPort) bool {
 	return slices.ContainsFunc(slices.Concat(l.endpoints, l.network.relays.own), func(e endpoint) bool { return e.has(to) })
+}
+
+// AdmitTests lets the nodes reach the mocks of tests that chaosctl has not started. Call it before NewCluster.
+func (l *plainLab) AdmitTests(isOfTests func(pid int) bool) { l.isOfTests = isOfTests }
+
+func (l *plainLab) isOwnProcess(pid int) bool {
+	return l.family.InFamily(pid) || l.isOfTests != nil && l.isOfTests(pid)
 }
 
 func (l *plainLab) Close() error {

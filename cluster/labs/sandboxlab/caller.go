@@ -5,16 +5,20 @@ import (
 	"context"
 	"errors"
 	"net"
+	"net/netip"
 	"os"
 	"os/exec"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/hook/confine"
 	"chaosctl/cluster/lab"
+	"chaosctl/cluster/sandbox"
 	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/history"
 )
@@ -39,9 +43,38 @@ type CallerHost interface {
 	WasReached(ctx context.Context, caller int) bool
 }
 
+// CallerBorder is a lab whose caller reaches the host only through its guard.
+type CallerBorder interface {
+	// Outside returns the way to the servers that the user has allowed.
+	Outside() confine.Outside
+	// ResolveForCaller adds a function that gets the names which no node has. It lasts for all later clusters.
+	ResolveForCaller(sandbox.Resolver)
+}
+
+// Outside implements CallerBorder.
+func (l sandboxLab) Outside() confine.Outside { return l.outside }
+
+// ResolveForCaller implements CallerBorder. It needs the lab that WithCaller has returned.
+func (l sandboxLab) ResolveForCaller(resolve sandbox.Resolver) { l.callerNames.Store(&resolve) }
+
+// withCallerNames asks both guards, because the nodes and the caller share one name server.
+func (l sandboxLab) withCallerNames(ofNodes sandbox.Resolver) sandbox.Resolver {
+	if !l.hasCaller {
+		return ofNodes
+	}
+	return func(name string) []netip.Addr {
+		found := ofNodes(name)
+		if ofCaller := l.callerNames.Load(); ofCaller != nil {
+			found = each.AppendNew(found, (*ofCaller)(name)...)
+		}
+		return found
+	}
+}
+
 // WithCaller implements CallerHost.
 func (l sandboxLab) WithCaller(nodes int) (lab.Lab, func(context.Context, func() error) error, error) {
 	l.hasCaller = true
+	l.callerNames = &atomic.Pointer[sandbox.Resolver]{}
 	enter := func(ctx context.Context, do func() error) error { return l.network.Do(ctx, nodes, do) }
 	return l, enter, l.network.Grow(nodes + 1)
 }

@@ -86,7 +86,8 @@ type sandboxLab struct {
 	outside *sandbox.Outside
 	keyring *keyring.Keyring // may be nil
 
-	hasCaller bool // see CallerHost
+	hasCaller   bool                              // see CallerHost
+	callerNames *atomic.Pointer[sandbox.Resolver] // nil without a caller
 }
 
 func (l sandboxLab) Address(node int) string { return l.network.Address(node) }
@@ -102,7 +103,7 @@ func (l sandboxLab) NewCluster(server cluster.Server, configs []cluster.NodeConf
 	if err != nil {
 		return nil, err
 	}
-	l.network.ResolveOthersWith(confinement.Resolve)
+	l.network.ResolveOthersWith(l.withCallerNames(confinement.Resolve))
 	c, err := l.newCluster(server, configs, logDir, confinement)
 	if err != nil {
 		return nil, errors.Join(err, confinement.Close())

@@ -85,9 +85,12 @@ func installBest(o Options) (kind byte, listener int, err error) {
 	return interruptible, listener, nil
 }
 
+// listenerFlags are those of each filter. The second one keeps older kernels from slowing the process down with their defences against
+// speculation.
+const listenerFlags = unix.SECCOMP_FILTER_FLAG_NEW_LISTENER | unix.SECCOMP_FILTER_FLAG_SPEC_ALLOW
+
 func install(program []unix.SockFilter, flags uintptr, mayBreakSudo bool) (listener int, err error) {
-	// The second flag keeps older kernels from slowing the process down with their defences against speculation.
-	flags |= unix.SECCOMP_FILTER_FLAG_NEW_LISTENER | unix.SECCOMP_FILTER_FLAG_SPEC_ALLOW
+	flags |= listenerFlags
 	fprog := unix.SockFprog{Len: uint16(len(program)), Filter: &program[0]}
 	fd, _, errno := unix.RawSyscall(unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER, flags, uintptr(unsafe.Pointer(&fprog)))
 	if errno == unix.EACCES && mayBreakSudo && unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == nil {

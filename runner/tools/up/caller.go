@@ -103,29 +103,10 @@ func (c *caller) forward(ctx context.Context, client *net.TCPConn, address strin
 	relay.Join(client, server)
 }
 
-// start calls a function on the thread from which a command must start. A sandbox hides the covered sockets.
-func (c *caller) start(cmd *exec.Cmd, covered []string, start func() error) error {
-	if !c.hasOwnNetwork() {
-		return c.onOwnThread(start)
+// start calls a function on the thread from which a command must start.
+func (c *caller) start(cmd *exec.Cmd, start func() error) error {
+	if c.hasOwnNetwork() {
+		sandbox.KeepUser(cmd.SysProcAttr)
 	}
-	sandbox.KeepUser(cmd.SysProcAttr)
-	return c.onOwnThread(func() error {
-		err := ownMounts()
-		if err == nil {
-			err = coverSockets(covered)
-		}
-		if err != nil {
-			return fmt.Errorf("give the command its mounts: %w", err)
-		}
-		return start()
-	})
-}
-
-// ownMounts keeps the mounts of the calling thread from the sandbox. Those of the sandbox still reach it, so that no copy of a simulated
-// drive keeps unsynced data alive through a power cut.
-func ownMounts() error {
-	if err := unix.Unshare(unix.CLONE_FS | unix.CLONE_NEWNS); err != nil {
-		return err
-	}
-	return unix.Mount("", "/", "", unix.MS_REC|unix.MS_SLAVE, "")
+	return c.onOwnThread(start)
 }

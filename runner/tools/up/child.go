@@ -10,8 +10,6 @@ import (
 	"net/http"
 	"os"
 	"slices"
-	"strconv"
-	"strings"
 	"syscall"
 	"time"
 
@@ -43,8 +41,8 @@ type task struct {
 	Logs     string
 	Loopback []string // of hostPorts
 	Command  command
-	Guarding guarding
-	Serves   bool // as Options.Serves
+	Runner   testRunner // of the tests of Serves
+	Serves   bool       // as Options.Serves
 	Saves    bool
 }
 
@@ -54,7 +52,7 @@ type report struct {
 	Cluster    *api.Cluster // is ready
 	Status     *int         // of the command
 	IsUntested bool         // comes with Status: see live.ErrNeverReached
-	Refused    []string     // comes with Status: the servers of the host that the command has tried to reach
+	Refusals   []string     // a note for each server or file that was refused to the command or to the nodes
 	Problem    string       // a crash or a missed power cut that no response has reported
 }
 
@@ -96,13 +94,15 @@ func stopReason(err error) *event.StopReason {
 // host is a run in its child process.
 type host struct {
 	task
-	parent   *child.Parent
-	streams  [3]*os.File
-	control  control
-	caller   *caller
-	callers  *callers.Registry
-	follower portFollower
-	keyring  *keyring.Keyring // may be nil
+	parent     *child.Parent
+	streams    [3]*os.File
+	control    control
+	lab        lab.Lab // with the caller
+	apiAddress string  // for the tests
+	caller     *caller
+	callers    *callers.Registry
+	follower   portFollower
+	keyring    *keyring.Keyring // may be nil
 }
 
 // inheritFiles takes child.Options.Files, and keeps them from the nodes.
@@ -138,6 +138,7 @@ func (h *host) run(ctx context.Context, catalog *live.Catalog) (err error) {
 	defer func() {
 		cancel() // it ends a reset that is under way
 		unreported, closeErr := session.Close(ctx)
+		h.report(report{Refusals: session.Refusals()})
 		if unreported != nil {
 			h.report(report{Problem: unreported.Error()})
 		}
@@ -166,15 +167,15 @@ func (h *host) run(ctx context.Context, catalog *live.Catalog) (err error) {
 	server := &http.Server{Handler: live.Handler(ctx, session, token), ReadHeaderTimeout: requestTimeout, ConnContext: live.WithConn}
 	go func() { _ = server.Serve(listener) }() // it ends with this process
 	targets := append(session.Addresses(), listener.Addr().String())
-	apiAddress := listener.Addr().String()
+	h.apiAddress = listener.Addr().String()
 	if h.isServedFromOutside() {
-		apiAddress = h.Loopback[len(nodes.Nodes)]
+		h.apiAddress = h.Loopback[len(nodes.Nodes)]
 	}
 	described, err := session.Variables(nodes)
 	if err != nil {
 		return err
 	}
-	env := clusterVariables(nodes, fmt.Sprintf("http://%s/%s", apiAddress, token), described)
+	env := clusterVariables(nodes, fmt.Sprintf("http://%s/%s", h.apiAddress, token), described)
 	return h.runCommand(ctx, nodes, targets, env, session)
 }
 
@@ -197,6 +198,10 @@ func (h *host) newSession(ctx context.Context, catalog *live.Catalog, opened lab
 	b.Lab, h.caller, err = addCaller(ctx, opened, c.Nodes)
 	if err != nil {
 		return nil, err
+	}
+	h.lab = b.Lab
+	if admitter, ok := opened.(testAdmitter); ok {
+		admitter.AdmitTests(h.Runner.owns)
 	}
 	if provider, ok := b.Lab.Network().(keyring.Provider); ok {
 		h.keyring = provider.Keyring()
@@ -231,7 +236,7 @@ func (h *host) runCommand(ctx context.Context, nodes api.Cluster, targets, env [
 		return h.serve(ctx, describeSaved(session, nodes, routes, env, h.keyring))
 	}
 	if h.Serves {
-		return h.serve(ctx, describeServed(routes, append(defaultServerVariables(session, h.Dir), env...)))
+		return h.serve(ctx, h.describeServed(session, nodes, routes, env))
 	}
 	cmd.Env = slices.Concat(cmd.Env, env)
 	cmd.Env = append(cmd.Env, clientVariables(cmd.Env, h.Dir)...)
@@ -240,30 +245,16 @@ func (h *host) runCommand(ctx context.Context, nodes api.Cluster, targets, env [
 			return err
 		}
 	}
-	refused, err := h.startCommand(ctx, cmd, session, nodes, routes)
+	refusals, err := h.startCommand(ctx, cmd, session, nodes, routes)
 	if err != nil {
 		return fmt.Errorf("run the command: %w", err)
 	}
-	if status, hasEnded := awaitCommand(ctx, cmd, signals); hasEnded {
-		h.report(report{Status: &status, Refused: refused(), IsUntested: status == 0 && session.CheckReached(ctx) != nil})
+	status, hasEnded := awaitCommand(ctx, cmd, signals)
+	h.report(report{Refusals: refusals()})
+	if hasEnded {
+		h.report(report{Status: &status, IsUntested: status == 0 && session.CheckReached(ctx) != nil})
 	}
 	return nil
-}
-
-func describeServed(routes Routes, env []string) api.Served {
-	variables := map[string]string{}
-	for _, entry := range env {
-		name, value, _ := strings.Cut(entry, "=")
-		variables[name] = value
-	}
-	served := api.Served{Env: variables, Routes: map[string]string{}}
-	for port, route := range routes.Ports {
-		served.Routes[strconv.Itoa(port)] = route.Address
-	}
-	for name, route := range routes.Sockets {
-		served.Routes[name] = route.Address
-	}
-	return served
 }
 
 // serve writes a description of the cluster to the user's stdout. An event would have its secrets redacted.

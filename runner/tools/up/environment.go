@@ -40,7 +40,7 @@ func clusterVariables(c api.Cluster, url string, described []string) []string {
 	return slices.Concat([]string{api.URLVariable + "=" + url}, cluster.EndpointVariables(endpoints, *cmp.Or(c.Primary, new(0))), described)
 }
 
-// defaultServerVariables lead the clients of a database to the cluster unless they name a server. The tests of --serve have no guard.
+// defaultServerVariables lead the clients of a database to the cluster unless they name a server. Only pytest guards the tests of --serve.
 func defaultServerVariables(session *live.Session, dir string) (env []string) {
 	for _, server := range slices.Backward(session.SQLServers()) { // the first one wins
 		host, port, _ := net.SplitHostPort(server.Address) // a database has a port

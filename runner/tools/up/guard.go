@@ -2,105 +2,94 @@ package up
 
 import (
 	"context"
-	"fmt"
 	"net"
 	"net/netip"
-	"os"
 	"os/exec"
 	"slices"
-	"strings"
 
-	"golang.org/x/sys/unix"
-
+	"chaosctl/cluster"
 	"chaosctl/cluster/hook/confine"
+	"chaosctl/cluster/lab"
+	"chaosctl/cluster/labs/sandboxlab"
+	"chaosctl/cluster/sandbox"
 	"chaosctl/internal/linux/procs"
+	"chaosctl/runner"
 	"chaosctl/runner/tools/up/api"
 	"chaosctl/runner/tools/up/live"
 )
 
-// AllowAll in Options.Allowed runs the command without the filter, which sudo, io_uring and other filters may need.
-const AllowAll = "all"
+// isGuarded reports whether the connections of the tests are filtered.
+func isGuarded(c runner.Campaign) bool { return !slices.Contains(c.Allowed, confine.AllowAll) }
 
-// CheckGuard returns why this host cannot filter the connections of a command.
-func CheckGuard() error { return procs.OnSpareThread(confine.CheckGuard) }
-
-// guarding says how the command is kept from the servers of the host.
-type guarding struct {
-	IsFiltered bool
-	Allowed    []string
-	Covered    []string // the sockets that a sandbox hides, if it has no filter
-}
-
-func newGuarding(o Options) guarding {
-	switch {
-	case o.Serves, slices.Contains(o.Allowed, AllowAll):
-		return guarding{}
-	case CheckGuard() == nil:
-		return guarding{IsFiltered: true, Allowed: o.Allowed}
-	}
-	return guarding{Covered: slices.DeleteFunc(hostSockets(), func(path string) bool { return slices.Contains(o.Allowed, path) })}
-}
-
-// hostSockets returns the paths at which servers listen now.
-func hostSockets() (paths []string) {
-	table, _ := procs.ReadFile("/proc/net/unix") // a kernel without it has no such sockets
-	for line := range strings.Lines(table) {
-		if _, path, hasPath := strings.Cut(strings.TrimSuffix(line, "\n"), " /"); hasPath {
-			paths = append(paths, "/"+path)
-		}
-	}
-	slices.Sort(paths)
-	return slices.Compact(paths)
-}
-
-// coverSockets changes the mounts of the calling thread.
-func coverSockets(paths []string) error {
-	for _, path := range paths {
-		if info, err := os.Stat(path); err != nil || info.Mode().Type() != os.ModeSocket {
-			continue
-		}
-		if err := unix.Mount(os.DevNull, path, "", unix.MS_BIND, ""); err != nil && !os.IsNotExist(err) {
-			return fmt.Errorf("hide %s: %w", path, err)
-		}
+// checkGuard returns why this host cannot filter the connections of a command.
+func checkGuard() error {
+	if err := procs.OnSpareThread(confine.CheckGuard); err != nil {
+		return &lab.UnavailableError{Err: confine.Unconfined(err)}
 	}
 	return nil
 }
 
-// startCommand returns a function that gives the servers which the command could not reach.
-func (h *host) startCommand(ctx context.Context, cmd *exec.Cmd, session *live.Session, nodes api.Cluster, routes Routes) (refused func() []string, _ error) {
-	if !h.Guarding.IsFiltered {
-		return func() []string { return nil }, h.caller.start(cmd, h.Guarding.Covered, cmd.Start)
+// startCommand returns a function that gives a note for each server which the command could not reach.
+func (h *host) startCommand(ctx context.Context, cmd *exec.Cmd, session *live.Session, nodes api.Cluster, routes Routes) (refusals func() []string, _ error) {
+	if !isGuarded(h.Campaign) {
+		return func() []string { return nil }, h.caller.start(cmd, cmd.Start)
 	}
 	reach := confine.Reach{
-		Allowed: h.Guarding.Allowed, Ports: h.guardedPorts(session, nodes, routes),
+		Allowed: h.Campaign.Allowed,
 		Gateway: gateway(func(to confine.Destination) (func(*net.TCPConn), bool) { return h.route(ctx, session, routes, to) }),
 	}
+	box, isInSandbox := h.lab.(sandboxlab.CallerBorder)
+	if isInSandbox {
+		reach.Outside = box.Outside()
+		reach.IsOwn = isOwnInSandbox(localPortsOf(session.Server(), nodes.Nodes))
+	} else {
+		family, _ := procs.OwnFamily() // the plain lab does not open without one
+		reach.IsOwnProcess = family.InFamily
+		reach.IsOwn = isAmong(h.ownAddresses(session, nodes, routes))
+	}
 	var guarded *confine.Guarded
-	err := h.caller.start(cmd, nil, func() (err error) {
+	err := h.caller.start(cmd, func() (err error) {
 		guarded, err = confine.StartGuarded(cmd, reach)
 		return err
 	})
 	if err != nil {
 		return nil, err
 	}
+	if isInSandbox {
+		box.ResolveForCaller(guarded.Resolve)
+	}
 	go func() { _ = h.caller.do(guarded.Serve) }() // without it, each connection of the command fails
-	return guarded.Refused, nil
+	return func() []string { return cluster.Refusals{Servers: guarded.Refused()}.Notes() }, nil
 }
 
-// guardedPorts selects those of the roles, unless the command has its own localhost. The loopback addresses of the nodes stay open.
-func (h *host) guardedPorts(session *live.Session, nodes api.Cluster, routes Routes) func(netip.AddrPort) bool {
-	addresses := session.Addresses()
-	ofNodes := map[string]bool{}
-	for i, n := range nodes.Nodes {
-		behindRelay, _, _ := net.SplitHostPort(addresses[i])
-		ofNodes[behindRelay] = true
-		ofNodes[n.Host] = true
-	}
-	delete(ofNodes, loopback().String())
+// isOwnInSandbox recognizes the addresses of the sandbox, and the ports on the command's localhost that lead to nodes.
+func isOwnInSandbox(ports []cluster.SuitePort) func(netip.AddrPort) bool {
 	return func(to netip.AddrPort) bool {
-		_, isOfRole := routes.Ports[int(to.Port())]
-		return isOfRole && !h.caller.hasOwnNetwork() && !ofNodes[to.Addr().String()]
+		isOfRole := slices.ContainsFunc(ports, func(p cluster.SuitePort) bool { return p.Local == int(to.Port()) })
+		return isOfRole && to.Addr().IsLoopback() || sandbox.IsInside(to.Addr())
 	}
+}
+
+// ownAddresses returns those of the cluster on the network of the host. They stay its own while a node is down.
+//
+// It lists no whole host of a node, because a server of the user that listens on 0.0.0.0 also responds there.
+func (h *host) ownAddresses(session *live.Session, nodes api.Cluster, routes Routes) []string {
+	own := []string{h.apiAddress}
+	for _, n := range nodes.Nodes {
+		own = append(own, n.Address)
+	}
+	for _, route := range routes.Ports {
+		own = append(own, route.Address)
+	}
+	if !h.caller.hasOwnNetwork() {
+		own = append(own, session.Addresses()...)
+	}
+	slices.Sort(own)
+	return slices.DeleteFunc(slices.Compact(own), func(address string) bool { return address == "" })
+}
+
+func isAmong(addresses []string) func(netip.AddrPort) bool {
+	return func(to netip.AddrPort) bool { return slices.Contains(addresses, to.String()) }
 }
 
 // gateway is a confine.Gateway.

@@ -48,9 +48,6 @@ func NewPlan(r runner.Registry, c runner.Campaign, without []string) (*Plan, err
 // Service returns the system of the plan.
 func (p *Plan) Service() system.Kind { return p.catalog.Service }
 
-// SharesHost reports whether the command runs on the network of the host.
-func (p *Plan) SharesHost() bool { return p.catalog.Place.SharesHost }
-
 // Host returns the host of the nodes, for further checks.
 func (p *Plan) Host() lab.Host { return p.catalog.Place.Host }
 

@@ -44,13 +44,16 @@ const (
 	redisPort    = 6379
 )
 
+// postgresSocketPrefix precedes the port in the name of a socket.
+const postgresSocketPrefix = ".s.PGSQL."
+
 // socketNames returns those that clients use in place of a port.
 func socketNames(port int) []string {
 	others := map[int][]string{
 		mysqlPort: {"mysql.sock", "mysqld.sock", "mariadb.sock", "mariadbd.sock"},
 		redisPort: {"redis.sock", "redis-server.sock", "valkey.sock", "valkey-server.sock"},
 	}
-	return append(others[port], fmt.Sprint(".s.PGSQL.", port))
+	return append(others[port], fmt.Sprint(postgresSocketPrefix, port))
 }
 
 // routesOf leads only to the main ports for a command outside the sandbox.

@@ -8,12 +8,14 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"time"
 
 	"chaosctl/cluster/process/child"
 	"chaosctl/cluster/process/image"
 	"chaosctl/internal/linux/subid"
+	"chaosctl/internal/linux/userenv"
 	"chaosctl/internal/stdlib/wait"
 	"chaosctl/runner/event"
 	"chaosctl/runner/tools/up/api"
@@ -31,17 +33,16 @@ type Options struct {
 	Dir        string
 	Streams    [3]*os.File // stdin, stdout and stderr
 	IsShell    bool
-	Allowed    []string // the Unix sockets of the host that the command may reach, without links; or AllowAll
 	// Serves replaces the command: stdout gets an api.Served, and the cluster lasts until Done is closed.
 	Serves bool
 	Done   <-chan struct{} // may be nil
 	Logs   string          // an existing folder that keeps the logs of the nodes, as an absolute path; may be empty
 
-	Signals  <-chan os.Signal       // for the command; may be nil
-	Progress func(line string)      // about what the start of the nodes waits for
-	Ready    func(api.Cluster)      // is called before the command starts
-	Warn     func(problem string)   // gets a crash that the command has not seen
-	Refused  func(servers []string) // follows a command that has tried to reach those of the host
+	Signals  <-chan os.Signal     // for the command; may be nil
+	Progress func(line string)    // about what the start of the nodes waits for
+	Ready    func(api.Cluster)    // is called before the command starts
+	Warn     func(problem string) // gets a crash that the command has not seen
+	Refused  func(note string)    // gets one for each server or file that was refused to the command or to the nodes
 
 	saves bool // with Serves, stdout gets a Saved
 }
@@ -49,6 +50,11 @@ type Options struct {
 // Run starts the cluster and the command, and returns the exit status of that as a shell would. The end of ctx kills all. An
 // *event.StopReason says why the command has not run.
 func (p *Plan) Run(ctx context.Context, o Options) (status int, err error) {
+	if !o.Serves && isGuarded(p.Campaign) {
+		if err := checkGuard(); err != nil {
+			return 0, err
+		}
+	}
 	root, err := filepath.Abs(filepath.Join(os.TempDir(), "chaosctl-up-"+randomName()))
 	if err != nil {
 		return 0, err
@@ -70,7 +76,10 @@ func (p *Plan) Run(ctx context.Context, o Options) (status int, err error) {
 	defer console.close()
 	t := task{
 		Campaign: p.Campaign, Refused: p.catalog.Refused, Dir: filepath.Join(root, randomName()), Logs: o.Logs,
-		Command: newCommand(o, console.isTerminal()), Guarding: newGuarding(o), Serves: o.Serves, Saves: o.saves,
+		Command: newCommand(o, console.isTerminal()), Serves: o.Serves, Saves: o.saves,
+	}
+	if o.Serves {
+		t.Runner = parseTestRunner(userenv.Environment(o.Env).Get(runnerVariable))
 	}
 	if err := writeClients(t.Dir, o.Executable); err != nil {
 		return 0, fmt.Errorf("write the fixture for pytest: %w", err)
@@ -115,6 +124,7 @@ type supervisor struct {
 	signal     syscall.Signal // the first one that should end the command
 	signaledAt time.Time
 	deadline   <-chan time.Time // at which the child is stopped
+	refusals   []string         // that were passed on
 	status     *int
 	err        error
 }
@@ -155,9 +165,6 @@ func (s *supervisor) handle(e event.Event) error {
 	switch {
 	case r.Status != nil:
 		s.status = r.Status
-		if len(r.Refused) > 0 {
-			s.options.Refused(r.Refused)
-		}
 		if r.IsUntested {
 			return live.ErrNeverReached
 		}
@@ -166,12 +173,24 @@ func (s *supervisor) handle(e event.Event) error {
 		s.console.attach()
 		s.hasCommand = !s.options.Serves
 		return errors.Join(s.nodePorts.share(s.control), s.control.send(startCommand, 0, nil))
+	case r.Refusals != nil:
+		s.noteRefusals(r.Refusals)
 	case r.Problem != "":
 		s.options.Warn(r.Problem)
 	case r.Line != "" && !s.hasCommand:
 		s.options.Progress(r.Line)
 	}
 	return nil
+}
+
+// noteRefusals names a server once, even if both the command and a node have tried to reach it.
+func (s *supervisor) noteRefusals(notes []string) {
+	for _, note := range notes {
+		if !slices.Contains(s.refusals, note) {
+			s.refusals = append(s.refusals, note)
+			s.options.Refused(note)
+		}
+	}
 }
 
 // forward lets the command decide what a signal means, as a terminal does. A later second one ends it.

@@ -39,6 +39,7 @@ func (p *Plan) WithSaved(ctx context.Context, o Options, use func(Saved) error) 
 	o.Streams = [3]*os.File{writer, writer, writer} // it uses only stdout
 	o.Ready = func(api.Cluster) {}
 	o.Warn = func(string) {} // the function meets a node that has crashed
+	o.Refused = func(string) {}
 	running, kill := context.WithCancel(context.WithoutCancel(ctx))
 	defer kill()
 	keepRunning := context.AfterFunc(ctx, kill)

@@ -54,6 +54,14 @@ type Served struct {
 	// Routes has the address of a node for each port of localhost, and for the name of each Unix socket, that stands for it. That
 	// address is empty if no single node can be reached there.
 	Routes map[string]string `json:"routes"`
+	Guard  Guard             `json:"guard"`
+}
+
+// Guard says which servers the tests may reach. Only the package for pytest uses it.
+type Guard struct {
+	IsOff   bool     `json:"off"`
+	Allowed []string `json:"allowed,omitempty"` // the values of --allow
+	Own     []string `json:"own"`               // the addresses of the cluster
 }
 
 // Started is the response to the start of some faults.

@@ -13,6 +13,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/input/secret"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/runner/cycle"
 	"chaosctl/runner/injection"
 	"chaosctl/runner/tools/up/api"
@@ -50,6 +51,7 @@ type Session struct {
 	started  int
 	groups   map[string]*group // by their ids
 	healed   map[string]*group // by the last healAll, whose evidence a test may still ask for
+	refusals []string          // the notes of the clusters that have ended
 	hadFault bool              // since the end of the last test
 }
 
@@ -99,7 +101,16 @@ func (s *Session) closeCurrent(ctx context.Context) (unreported, err error) {
 	s.current = nil
 	d.endFaults()
 	unreported = d.unreported()
+	s.refusals = each.AppendNew(s.refusals, cluster.RefusalsOf(s.Server()).Notes()...)
 	return unreported, d.close(ctx)
+}
+
+// Refusals follows Close. It returns a note for each server or file that was refused to the nodes of any cluster. Those of a failed start
+// are in its error.
+func (s *Session) Refusals() []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.refusals
 }
 
 // Server returns the adapter of the nodes.

@@ -8,8 +8,10 @@ import shlex
 import subprocess
 import tempfile
 import threading
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from functools import partial
 from pathlib import Path
+from typing import Any
 
 from chaosctl_up import ChaosError
 
@@ -17,20 +19,23 @@ from chaosctl_up import ChaosError
 class Cluster:
     """A running `chaosctl up --serve`. It ends with this process, also after SIGKILL."""
 
-    def __init__(self, program: str, arguments: Sequence[str], folder: Path) -> None:
+    def __init__(self, program: str, arguments: Sequence[str], folder: Path, call: Callable[[Callable[[], Any]], Any]) -> None:
+        """`call` runs the function that starts the process."""
         self._messages = tempfile.TemporaryFile()  # noqa: SIM115
         self._read = 0
         self._closed = threading.Event()
+        # In a session of its own, the cluster outlasts Ctrl-C until the tests have cleaned up.
+        start = partial(
+            subprocess.Popen,
+            [program, "up", "--serve", *arguments],
+            cwd=folder,
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            stderr=self._messages,
+            start_new_session=True,
+        )
         try:
-            # In a session of its own, the cluster outlasts Ctrl-C until the tests have cleaned up.
-            self._process = subprocess.Popen(
-                [program, "up", "--serve", *arguments],
-                cwd=folder,
-                stdin=subprocess.PIPE,
-                stdout=subprocess.PIPE,
-                stderr=self._messages,
-                start_new_session=True,
-            )
+            self._process: subprocess.Popen[bytes] = call(start)
         except OSError as error:
             self._messages.close()
             raise ChaosError(f"cannot run {program}: {error.strerror}: install chaosctl, or give its path in chaos_program") from None
@@ -39,8 +44,8 @@ class Cluster:
             reason = self.close() or f"{shlex.join([program, 'up', '--serve', *arguments])} has printed no variables"
             raise ChaosError(f"the cluster has not started:\n{reason}", "not_ready")
         served = json.loads(line)
-        self.env: dict[str, str] = served["env"]
-        self.routes: dict[str, str] = served.get("routes", {})
+        self.env: dict[str, str] = served.pop("env")
+        self.rules: dict[str, Any] = served  # for the guard
 
     def end_with_parent(self) -> None:
         """Also end the cluster with the parent of this process. A worker of xdist outlives a killed controller by many seconds."""
