@@ -175,19 +175,20 @@ func TestSuiteReachesOnlyTheCluster(t *testing.T) {
 			}, "\n")
 			os.WriteFile(filepath.Join(h.dir, "work", "up.yaml"), []byte(description), 0o644)
 			h.expect(pass, "cd work; "+prefix+"chaosctl up --system up.yaml --allow ../other/agent --lab "+lab+sh(script),
-				fmt.Sprintf("refused its connections to %s/docker.sock, %[1]s/mysql.sock;", other))
+				fmt.Sprintf(`refused the connections to "%s/docker.sock"`, other), fmt.Sprintf(`refused the connections to "%s/mysql.sock"`, other))
 			wantNone(t, &connections)
 		})
 	}
 }
 
-// A process can have only one filter with a listener, so the inner sandbox hides the sockets by mounts.
-func TestSandboxHidesSocketsWithoutAFilter(t *testing.T) {
+// A process can have only one filter with a listener, so the inner up cannot guard its command.
+func TestSuiteIsRefusedWithoutAFilter(t *testing.T) {
 	h := newHome(t, false, "echo 'roles: {cache: {system: redis, ready_timeout: 2m}}' >up.yaml")
 	var connections atomic.Int32
 	decoy(t, "unix", filepath.Join(h.dir, "other", "socket"), &connections)
-	inner := "chaosctl up --system up.yaml --lab sandbox" + sh("! "+connect("AF_UNIX", `"../other/socket"`))
-	h.expect(pass, "cd work; chaosctl up --system up.yaml --lab plain --allow ../other/socket"+sh(inner), "another program filters")
+	inner := "chaosctl up --system up.yaml --lab sandbox" + sh(connect("AF_UNIX", `"../other/socket"`))
+	h.expect(refused, "cd work; chaosctl up --system up.yaml --lab plain --allow ../other/socket"+sh(inner), "another program filters",
+		"accept that with --allow all")
 	wantNone(t, &connections)
 }
 

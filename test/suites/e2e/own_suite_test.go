@@ -88,6 +88,16 @@ func TestPytestStartsItsClusters(t *testing.T) {
 
 		w.runCommand(t, pytest("test_localhost.py")).wantStatus(t, 0)
 
+		// The filter of the first session stays, and the second one needs a cluster outside it.
+		twice := pytest()
+		twice.Args = []string{twice.Path, "-c", `import pytest; exit(max(pytest.main(["-k", "socket", "test_localhost.py"]) for _ in "12"))`}
+		w.runCommand(t, twice).wantStatus(t, 0)
+
+		servers := newHostServers(t, w)
+		flags := fmt.Sprintf("chaos_flags=--lab %s --allow %v", lab, servers.allowed.Addr())
+		r = servers.wantGuarded(t, w, lab, pytest("-n", "2", "--chaos-system", "fetcher.yaml", "-o", flags, "test_outside.py"))
+		wantPrinted(t, r, "= refused connections =", fmt.Sprint("chaos_flags = --allow ", servers.ofTests.Addr()))
+
 		p := w.startCommand(t, pytest("test_hang.py"))
 		await(t, "the node is paused", func() bool { return syscall.Access(filepath.Join(w.dir, "paused"), 0) == nil })
 		p.signal(t, syscall.SIGKILL)
