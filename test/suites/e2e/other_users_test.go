@@ -51,7 +51,7 @@ func TestPlainLabKeepsOtherUsersOutOfTheExampleStore(t *testing.T) {
 	script := fmt.Sprintf(`for address in $CHAOS_ADDRESS $(cat real); do
 		for user in 0 %d; do setpriv --reuid $user curl -qso /dev/null -w '%%{http_code} ' $address/health; done
 	done; true`, nobody)
-	r := w.run(t, currentUser(), "up", "--lab", "plain", "--system", "store.yaml", "--", "sh", "-c", script)
+	r := w.run(t, currentUser(), "up", "--lab", "plain", "--system", "store.yaml", "--allow", "real", "--", "sh", "-c", script)
 	if want := "200 000 200 403 "; r.stdout != want {
 		t.Errorf("got %q, want %q\n%s", r.stdout, want, r.stderr)
 	}

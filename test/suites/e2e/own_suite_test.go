@@ -52,7 +52,7 @@ func TestPlainLabKeepsOtherUsersOutOfPostgreSQL(t *testing.T) {
 			setpriv --reuid $user psql -X -Atc "SELECT 'admitted $user'" postgres://postgres@$address || echo "refused $user"
 		done
 	done`, nobody)
-	r := w.run(t, currentUser(), "up", "--lab", "plain", "--system", "postgres.yaml", "--", "sh", "-c", script)
+	r := w.run(t, currentUser(), "up", "--lab", "plain", "--system", "postgres.yaml", "--allow", "real", "--", "sh", "-c", script)
 	if want := strings.Repeat(fmt.Sprintf("admitted 0\nrefused %d\n", nobody), 2); r.stdout != want {
 		t.Errorf("got:\n%s%s\nwant:\n%s", r.stdout, r.stderr, want)
 	}
@@ -69,7 +69,7 @@ func TestPytestStartsItsClusters(t *testing.T) {
 	for _, lab := range []string{"sandbox", "plain"} {
 		w := withOwnTests(t, newWorkspace(t, currentUser()))
 		w.writeText(t, "pytest.ini", fmt.Sprintf("[pytest]\nchaos_system = postgres.yaml\nchaos_flags = --lab %s\nchaos_program = %s\n", lab, program("chaosctl")))
-		w.writeText(t, "conftest.py", "import os\nprint(os.environ['CHAOS_DB_ADDRESS'], file=open('addresses', 'a'), flush=True)\n")
+		w.writeText(t, "conftest.py", "import os\nprint(os.environ['CHAOS_ADDRESS'], file=open('addresses', 'a'), flush=True)\n")
 		w.writeText(t, "test_hang.py", "import time\ndef test_hang(chaos):\n    chaos.fault('pause')\n    open('paused', 'w')\n    time.sleep(600)\n")
 		pytest := func(args ...string) *exec.Cmd {
 			cmd := w.command(t, currentUser(), "version") // for its folder and environment

@@ -76,7 +76,7 @@ func TestUpNoticesABypass(t *testing.T) {
 with chaosctl_up.Chaos().fault('drop_acks(request="PING")'):
     db = redis.from_url("redis://" + open("real").read().strip())
     db.ping()`
-	r := w.runCommand(t, w.confinedUser(t, upRedis("--", "python3", "-c", script)...))
+	r := w.runCommand(t, w.confinedUser(t, upRedis("--allow", "real", "--", "python3", "-c", script)...))
 	r.wantStatus(t, 1)
 	wantPrinted(t, r, "connections from command/node1 to db/node0 bypass its listener")
 }
