@@ -139,7 +139,7 @@ def _spawn(program: str, channel: socket.socket) -> int:
         (os.POSIX_SPAWN_DUP2, 1, 2),
     ]
     try:
-        return os.posix_spawnp(program, [program, "guard-pytest"], os.environ, file_actions=streams, setsid=True)
+        return os.posix_spawnp(program, [program, "guard-pytest"], os.environ, file_actions=streams, setpgroup=0)
     except OSError as error:
         raise ChaosError(f"cannot run {program}: {error.strerror}") from None
 
