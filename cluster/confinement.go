@@ -3,7 +3,6 @@ package cluster
 import (
 	"fmt"
 	"os/exec"
-	"strings"
 )
 
 // Confinement keeps the processes of one cluster from the files and the servers of the host.
@@ -33,15 +32,6 @@ func RefusalsOf(s Server) Refusals {
 		return c.Refusals()
 	}
 	return Refusals{}
-}
-
-// WithRefusals adds the notes about the refusals to the error of a start, which they may explain.
-func WithRefusals(s Server, err error) error {
-	notes := RefusalsOf(s).Notes()
-	if err == nil || len(notes) == 0 {
-		return err
-	}
-	return fmt.Errorf("%w\n%s", err, strings.Join(notes, "\n"))
 }
 
 // Notes returns a sentence for each refusal, with the way to go on.

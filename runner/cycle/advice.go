@@ -1,6 +1,11 @@
 package cycle
 
-import "regexp"
+import (
+	"regexp"
+	"strings"
+
+	"chaosctl/cluster"
+)
 
 // refusesRoot matches the message about a node that has exited at its start because it does not want to run as root. In a sandbox,
 // nodes have the user ID 0 even if an ordinary user runs chaosctl, who therefore does not expect that.
@@ -24,6 +29,9 @@ func AdviceOf(adapter any) string {
 
 // WithAdvice adds advice on the description to the message of a failure.
 func WithAdvice(message string, adapter any) string {
+	if server, ok := adapter.(cluster.Server); ok {
+		message = strings.Join(append([]string{message}, cluster.RefusalsOf(server).Notes()...), "; ")
+	}
 	if refusesRoot.MatchString(message) {
 		return message + `; if it refuses to run as root, add "user: nobody" to its node or role, which needs no privileges`
 	}

@@ -3,21 +3,16 @@ package cycle
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"chaosctl/cluster"
 	"chaosctl/metrics"
 	"chaosctl/runner/schedule"
 )
 
-// noteOutside records what the confinement of the cluster has refused. That may be the reason why the service does not start or work.
+// noteOutside records what the confinement of the cluster has refused.
 func (c *cycle) noteOutside() {
-	if !c.nodes.exists() {
-		return
-	}
-	c.rec.outside = cluster.RefusalsOf(c.plan.Server).Notes()
-	if stop := c.rec.stopReason; stop != nil && len(c.rec.outside) > 0 {
-		stop.Message += "\n" + strings.Join(c.rec.outside, "\n")
+	if c.nodes.exists() {
+		c.rec.outside = cluster.RefusalsOf(c.plan.Server).Notes()
 	}
 }
 

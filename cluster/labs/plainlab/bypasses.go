@@ -73,7 +73,9 @@ func (n *network) keepNew(open []procs.Connection) []procs.Connection {
 }
 
 func (n *network) nodeAt(address netip.AddrPort) int {
-	return slices.IndexFunc(n.machine.endpoints, func(e endpoint) bool { return e.has(address) })
+	return slices.IndexFunc(n.machine.endpoints, func(e endpoint) bool {
+		return e.hasInSlot(int(address.Port())) && address.Addr().IsLoopback() || !e.IgnoresHost && address.Addr() == e.host()
+	})
 }
 
 // programOf returns the node or the caller whose program a process belongs to. It leaves out the steps and the clients of chaosctl.

@@ -50,11 +50,6 @@ func (e endpoint) hasInSlot(port int) bool {
 	return 0 <= offset && offset < portsPerSlot
 }
 
-// has reports whether an address is reserved for the endpoint.
-func (e endpoint) has(address netip.AddrPort) bool {
-	return e.hasInSlot(int(address.Port())) && address.Addr().IsLoopback() || !e.IgnoresHost && address.Addr() == e.host()
-}
-
 // port returns the port for clients, or 0 if it is unknown.
 func (e endpoint) port() int {
 	if e.TakesPort {

@@ -165,7 +165,9 @@ func (l *plainLab) NewCluster(server cluster.Server, configs []cluster.NodeConfi
 
 // isOwnAddress recognizes the ports of the nodes and their relays, on which no other program may listen.
 func (l *plainLab) isOwnAddress(to netip.AddrPort) bool {
-	return slices.ContainsFunc(slices.Concat(l.endpoints, l.network.relays.own), func(e endpoint) bool { return e.has(to) })
+	return slices.ContainsFunc(slices.Concat(l.endpoints, l.network.relays.own), func(e endpoint) bool {
+		return to.Addr().IsLoopback() && e.hasInSlot(int(to.Port())) || slices.Contains(e.destinations(), to)
+	})
 }
 
 // AdmitTests lets the nodes reach the mocks of tests that chaosctl has not started. Call it before NewCluster.

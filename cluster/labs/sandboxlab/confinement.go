@@ -24,7 +24,6 @@ func Confine(server cluster.Server, configs []cluster.NodeConfig, o confine.Opti
 		return nil, errors.New("create a cluster: it needs at least one node")
 	}
 	facts := cluster.FactsOf(server)
-	o.Folder = facts.Folder
 	o.Allowed = facts.Allowed
 	if facts.Tmp == sharedTmp {
 		o.Allowed = append(slices.Clip(o.Allowed), "/tmp")
@@ -32,6 +31,11 @@ func Confine(server cluster.Server, configs []cluster.NodeConfig, o confine.Opti
 	var err error
 	if o.Dir, err = filepath.Abs(filepath.Dir(configs[0].Dir)); err != nil {
 		return nil, err
+	}
+	if facts.IsDescribed {
+		if o.Folder, err = filepath.Abs(facts.Folder); err != nil {
+			return nil, err
+		}
 	}
 	c, err := confine.NewCluster(o)
 	if err != nil {

@@ -269,7 +269,7 @@ func (c *testCluster) start(ctx context.Context) error {
 	}
 	ctx, cancel := c.ReadyContext(ctx)
 	defer cancel()
-	return cluster.WithRefusals(c.server, c.nodes.Start(ctx))
+	return c.nodes.Start(ctx)
 }
 
 func (c *testCluster) configs() []cluster.NodeConfig {

@@ -90,7 +90,7 @@ func (d *deployment) start(ctx context.Context) error {
 	ready, cancel := d.Settings.ReadyContext(ctx)
 	defer cancel()
 	if err := d.harness.Cluster.Start(ready); err != nil {
-		return cluster.WithRefusals(d.Blueprint.Server, err)
+		return err
 	}
 	_, err := d.awaitPrimary(ctx)
 	d.harness.SyncDisks() // the files of the first start and of the setup count as installed
