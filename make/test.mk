@@ -101,7 +101,7 @@ test-site: deps build ## check the pages of chaosctl report and run --ui in a br
 	@cd test/suites/browser && npm ci --no-audit --no-fund --silent && SITE="$(abspath bin/test-site)" RUN="$(abspath reports/testdata/example)" \
 		CHAOSCTL="$(abspath bin/chaosctl)" CHROMIUM="$$(type -P chromium)" npm --silent test
 
-# Flags of go test, such as COMPAT='-run TestReleases/492d6fd2'.
+# Flags of go test, such as COMPAT='-run TestReleases/47450916'.
 COMPAT :=
 
 .PHONY: compat
