@@ -23,7 +23,9 @@ type Confinable interface {
 // Refusals are the attempts of a cluster to reach beyond itself.
 type Refusals struct {
 	Servers []string // addresses, host names and the paths of sockets
+	Vacant  []string // addresses at which neither the cluster nor the host has a server
 	Files   []string // whose change was refused
+	Calls   []string // that the filter cannot check, such as "io_uring"
 }
 
 // RefusalsOf returns those of the newest cluster of a server.
@@ -45,4 +47,24 @@ func (r Refusals) Notes() (notes []string) {
 			"keep the file in {{.Dir}}, or use a host with namespaces; --allow lets the service change the real one", file))
 	}
 	return notes
+}
+
+// Causes is Notes for a cluster that has failed. Many programs look for an optional server, so only then is a vacant address of interest.
+func (r Refusals) Causes() []string {
+	causes := r.Notes()
+	for _, address := range r.Vacant {
+		causes = append(causes, fmt.Sprintf("no server of the run listens at %q: if the service needs one, add it as a role, "+
+			"and give the service its address", address))
+	}
+	return causes
+}
+
+// Advice is Causes for a cluster that does not start or work at all. Most programs do without a call that they have only tried.
+func (r Refusals) Advice() []string {
+	advice := r.Causes()
+	for _, call := range r.Calls {
+		advice = append(advice, fmt.Sprintf("without a sandbox, chaosctl refuses %s, which could change your files: "+
+			"use a host with namespaces, or accept that with --allow all", call))
+	}
+	return advice
 }

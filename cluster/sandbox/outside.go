@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"os"
 	"os/exec"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -15,6 +16,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"chaosctl/internal/linux/procs"
 )
 
 // outsideEnv has the descriptor over which a sandbox asks its parent for a server of the host that the user has allowed.
@@ -22,7 +25,7 @@ const outsideEnv = "CHAOSCTL_SANDBOX_OUTSIDE_FD"
 
 const (
 	lookupRequest  = "lookup"
-	socketRequest  = "socket"
+	serverRequest  = "server"
 	outsideTimeout = 5 * time.Second
 	maxMessage     = 8 << 10
 )
@@ -58,9 +61,8 @@ func respond(channel int, request string) error {
 	case lookupRequest:
 		addresses, _ := net.DefaultResolver.LookupHost(ctx, target) // the service reports a name without any
 		return say(strings.Join(addresses, " "))
-	case socketRequest:
-		info, err := os.Stat(target)
-		return say(strconv.FormatBool(err == nil && info.Mode().Type() == os.ModeSocket))
+	case serverRequest:
+		return say(strconv.FormatBool(hasServer(target)))
 	}
 	conn, err := new(net.Dialer).DialContext(ctx, kind, target)
 	if err != nil {
@@ -75,6 +77,14 @@ func respond(channel int, request string) error {
 		err = unix.Sendmsg(channel, []byte(" "), unix.UnixRights(int(fd)), nil, unix.MSG_NOSIGNAL)
 	})
 	return errors.Join(controlErr, err)
+}
+
+func hasServer(target string) bool {
+	if address, err := netip.ParseAddrPort(target); err == nil {
+		return slices.ContainsFunc(procs.TCPListeners(), func(l procs.Listener) bool { return l.Address.Port() == address.Port() })
+	}
+	info, err := os.Stat(target)
+	return err == nil && info.Mode().Type() == os.ModeSocket
 }
 
 // receive returns one message, and the descriptors that came with it.
@@ -137,9 +147,9 @@ func (o *Outside) Lookup(name string) (all []netip.Addr) {
 	return all
 }
 
-// HasSocket reports whether the host has a socket at a path.
-func (o *Outside) HasSocket(path string) bool {
-	response, _, _ := o.ask(socketRequest, path) // likewise
+// HasServer reports whether the host has a socket at a path, or listens on the TCP port of an address.
+func (o *Outside) HasServer(address string) bool {
+	response, _, _ := o.ask(serverRequest, address) // likewise
 	return strings.TrimSpace(response) == "true"
 }
 

@@ -30,7 +30,7 @@ func AdviceOf(adapter any) string {
 // WithAdvice adds advice on the description to the message of a failure.
 func WithAdvice(message string, adapter any) string {
 	if server, ok := adapter.(cluster.Server); ok {
-		message = strings.Join(append([]string{message}, cluster.RefusalsOf(server).Notes()...), "; ")
+		message = strings.Join(append([]string{message}, cluster.RefusalsOf(server).Advice()...), "; ")
 	}
 	if refusesRoot.MatchString(message) {
 		return message + `; if it refuses to run as root, add "user: nobody" to its node or role, which needs no privileges`

@@ -12,19 +12,20 @@ import (
 // noteOutside records what the confinement of the cluster has refused.
 func (c *cycle) noteOutside() {
 	if c.nodes.exists() {
-		c.rec.outside = cluster.RefusalsOf(c.plan.Server).Notes()
+		c.rec.outside = cluster.RefusalsOf(c.plan.Server)
 	}
 }
 
 // excuseOutside keeps a service from being blamed for a server or a file that chaosctl has refused it. Many services do without such a
 // server, as when they look for an update. So a failure counts if the service works as long as there is no fault.
 func (r *Runner) excuseOutside(ctx context.Context, c *cycle, verdict metrics.Verdict) {
-	if verdict != metrics.Fail || len(c.rec.outside) == 0 || c.plan.experiment != nil {
+	causes := c.rec.outside.Causes()
+	if verdict != metrics.Fail || len(causes) == 0 || c.plan.experiment != nil {
 		return
 	}
 	isUndisturbed := len(c.rec.history.FaultWindows) == 0 && !c.plan.runsSuite()
 	if isUndisturbed || r.failsUndisturbed(ctx, c.plan) {
-		c.rec.hostFailed("the service fails without a fault, and %s", c.rec.outside[0])
+		c.rec.hostFailed("the service fails without a fault, and %s", causes[0])
 	}
 }
 

@@ -39,7 +39,7 @@ type recorder struct {
 	starvedRepeats int           // the earlier runs of the cycle that a busy host has spoiled
 	excusedUntil   atomic.Int64  // a time.Duration: see updateExcused
 	removed        removedData
-	outside        []string // the notes about the servers and files that the confinement has refused
+	outside        cluster.Refusals
 
 	stopReason *event.StopReason       // only the goroutine of the stages sets it; others call interrupt
 	interrupt  context.CancelCauseFunc // ends the stages
@@ -327,7 +327,11 @@ func (r *recorder) resultOf(j judgement) Result {
 		r.harnessFailed(fmt.Errorf("write the history: %w", err))
 	}
 	result.Record.Profile = r.profile
-	result.Record.Notes = append(result.Record.Notes, r.outside...)
+	refusals := r.outside.Causes()
+	if j.verdict == metrics.Pass {
+		refusals = r.outside.Notes()
+	}
+	result.Record.Notes = append(result.Record.Notes, refusals...)
 	result.History = encoded.Bytes()
 	return result
 }

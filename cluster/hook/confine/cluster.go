@@ -61,7 +61,7 @@ type hostFiles interface {
 	decide(seccomp.Call) seccomp.Decision
 	// isOwnSocket reports whether a socket is known to belong to the cluster.
 	isOwnSocket(path string) bool
-	refused() []string
+	refused() (files, calls []string)
 	close() error
 }
 
@@ -182,7 +182,8 @@ func (c *Cluster) Resolve(name string) []netip.Addr { return c.guard.resolve(nam
 // Refusals implements cluster.Confinement.
 func (c *Cluster) Refusals() cluster.Refusals {
 	seen := c.guard.peek()
-	return cluster.Refusals{Servers: slices.Concat(seen.Refused, seen.Vacant), Files: c.files.refused()}
+	files, calls := c.files.refused()
+	return cluster.Refusals{Servers: seen.Refused, Vacant: seen.Vacant, Files: files, Calls: calls}
 }
 
 // Close discards the changes of files. The nodes must have ended. It can be called again.

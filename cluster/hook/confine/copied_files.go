@@ -62,7 +62,7 @@ func (f *copiedFiles) isOwnSocket(path string) bool {
 	return f.view.IsCopy(path) || isWithin(f.shared, path)
 }
 
-func (f *copiedFiles) refused() []string { return nil }
+func (f *copiedFiles) refused() (files, calls []string) { return nil, nil }
 
 func (f *copiedFiles) close() (err error) {
 	for _, path := range f.missing {

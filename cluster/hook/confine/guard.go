@@ -203,7 +203,7 @@ func (g *guard) decideOnPath(call seccomp.Call, p peer) seccomp.Decision {
 	// A sandbox hides the /run of the host, where most servers have their sockets.
 	mayBeHidden := g.reach.Outside != nil && !p.file.Exists && Contains("/run", p.file.Path) && !p.isOfLibrary()
 	switch {
-	case mayBeHidden && g.reach.Outside.HasSocket(p.file.Path):
+	case mayBeHidden && g.reach.Outside.HasServer(p.file.Path):
 	case !p.file.Exists:
 		return seccomp.Decision{Errno: cmp.Or(p.errno, unix.ENOENT)}
 	case !isSocket:

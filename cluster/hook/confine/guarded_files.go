@@ -26,7 +26,8 @@ type guardedFiles struct {
 	mu      sync.Mutex // guards the fields below, and the use of decoder
 	border  Border
 	created map[string]bool
-	stopped []string
+	stopped []string // paths
+	calls   []string // that were stopped without one
 }
 
 func newGuardedFiles(dir string, shared []string) *guardedFiles {
@@ -60,6 +61,9 @@ func (f *guardedFiles) decide(call seccomp.Call) seccomp.Decision {
 	defer f.mu.Unlock()
 	a := f.decoder.Access(call.PID, call.Number, call.Args)
 	if a.Errno == unix.ENOSYS && !a.IsHidden { // a ring changes files without a system call
+		if call.Number == unix.SYS_IO_URING_SETUP {
+			f.calls = withNew(f.calls, "io_uring")
+		}
 		return seccomp.Decision{Errno: a.Errno}
 	}
 	if a.Name == filecall.Open && slices.Contains(f.temps, a.Targets[0].Path) { // O_TMPFILE creates a file without a name
@@ -73,7 +77,7 @@ func (f *guardedFiles) decide(call seccomp.Call) seccomp.Decision {
 	case !isViolation:
 		return seccomp.Decision{}
 	case v.Path == "":
-		f.stopped = withNew(f.stopped, v.Call)
+		f.calls = withNew(f.calls, v.Call)
 	case !cachePath.MatchString(v.Path):
 		f.stopped = withNew(f.stopped, v.Path)
 	}
@@ -95,10 +99,10 @@ func (f *guardedFiles) claim(t filecall.Target) bool {
 
 func (f *guardedFiles) isOwnSocket(path string) bool { return Contains(f.dir, path) }
 
-func (f *guardedFiles) refused() []string {
+func (f *guardedFiles) refused() (files, calls []string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return slices.Clone(f.stopped)
+	return slices.Clone(f.stopped), slices.Clone(f.calls)
 }
 
 func (f *guardedFiles) close() (err error) {

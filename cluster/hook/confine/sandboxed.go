@@ -16,8 +16,8 @@ type Outside interface {
 	Dial(network, address string) (int, error)
 	// Lookup returns the addresses of a name, if it has any.
 	Lookup(name string) []netip.Addr
-	// HasSocket reports whether the host has a socket at a path.
-	HasSocket(path string) bool
+	// HasServer reports whether the host has a socket at a path, or listens on the TCP port of an address.
+	HasServer(address string) bool
 }
 
 // decideInSandbox lets the kernel refuse a connection, because no route leaves a sandbox. It only notes the server.
@@ -34,10 +34,20 @@ func (g *guard) decideInSandbox(call seccomp.Call, p peer) seccomp.Decision {
 		g.note(&g.seen.Refused, p)
 	case g.listensNear(call.PID, port):
 		g.forgetVacant(port)
+		g.forget(p)
+	case g.reach.Outside.HasServer(p.String()):
+		g.note(&g.seen.Refused, p)
 	default:
 		g.note(&g.seen.Vacant, p)
 	}
 	return seccomp.Decision{}
+}
+
+// forget takes back a refusal. The caller has only been early for a server of its own.
+func (g *guard) forget(p peer) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.seen.Refused = slices.DeleteFunc(g.seen.Refused, func(server string) bool { return server == p.String() })
 }
 
 // localPort is a port in a network namespace.

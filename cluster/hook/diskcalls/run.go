@@ -65,12 +65,12 @@ func (r *Run) decide(call seccomp.Call) seccomp.Decision {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	r.watchSignals(call)
-	if guarded.IsFinal() || !slices.ContainsFunc(r.matches, func(m seccomp.Match) bool { return m.Selects(call) }) {
-		return guarded
-	}
 	if call.Number == unix.SYS_IO_URING_SETUP && d.refusesRing {
 		d.ringRefusedAt = cmp.Or(d.ringRefusedAt, time.Now())
 		return seccomp.Decision{Errno: unix.ENOSYS}
+	}
+	if guarded.IsFinal() || !slices.ContainsFunc(r.matches, func(m seccomp.Match) bool { return m.Selects(call) }) {
+		return guarded
 	}
 	decision := d.decide(r.decoder, call)
 	for _, observe := range r.observers {

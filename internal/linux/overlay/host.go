@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/moby/sys/mountinfo"
 	"golang.org/x/sys/unix"
 )
 
@@ -137,12 +138,7 @@ func (v *View) coverNow(s source, needed []string) error {
 }
 
 func (v *View) isMount(path string) bool {
-	for _, m := range v.mounts {
-		if m.Mountpoint == path {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(v.mounts, func(m *mountinfo.Info) bool { return m.Mountpoint == path })
 }
 
 // FoldersIn returns the paths of the folders in a folder, without the links to folders.

@@ -102,13 +102,16 @@ func TestHiddenCallsLeaveSyncedUntested(t *testing.T) {
 				needs.Ring(t)
 			}
 			w := newHabitStore(t, newWorkspaceOnAnyHost(t, currentUser()), habit)
-			r := w.runConfined(t, "run --fault power_cut")
+			if habit == "undumpable" { // the plain lab cannot confine such a node, nor one with a ring
+				w.runConfined(t, "run --fault none").wantOneError(t, "cannot be inspected", "--allow all")
+			}
+			r := w.runConfined(t, "run --fault power_cut --allow all")
 			wantPhrases(t, "the result", r.stdout, "could only kill", reason)
 			r.wantStatus(t, 3)
 			if record := r.records(t)[0]; record.Verdict != metrics.Inconclusive || record.Guarantees["synced"] != metrics.Untested {
 				t.Errorf("got %v with the guarantees %v", record.Verdict, record.Guarantees)
 			}
-			points := w.runConfined(t, "crash-points --writes 2")
+			points := w.runConfined(t, "crash-points --writes 2 --allow all")
 			points.wantStatus(t, 3)
 			wantPhrases(t, "the error", points.stderr, reason)
 		})
