@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"chaosctl/metrics"
+	"chaosctl/test/support/needs"
 )
 
 // assertingService is a store and a worker. With bug=yes, only the first process of the worker breaks assertions.
@@ -137,6 +138,7 @@ func TestServiceAssertions(t *testing.T) {
 }
 
 func TestServiceAssertionsOnHosts(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	h := newHosts(t)
 	h.write("worker.sh", fakeAsserter)

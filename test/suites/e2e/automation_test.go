@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"chaosctl/metrics"
+	"chaosctl/test/support/needs"
 )
 
 // TestGatesAndExports misses a gate and looks for the result in every output for other programs.
@@ -83,6 +84,7 @@ func TestReleaseGateForCI(t *testing.T) {
 
 // TestOutputsForOtherProgramsWithoutAReader closes stdout before chaosctl prints its result, which ends chaosctl.
 func TestOutputsForOtherProgramsWithoutAReader(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	for _, command := range []string{"run", "campaign"} {
 		t.Run(command, func(t *testing.T) {

@@ -40,7 +40,7 @@ func faultNames(t *testing.T, u user) []string {
 // CHAOSCTL_E2E_CYCLES is the number of cycles.
 func TestMemoryServerPasses(t *testing.T) {
 	for i, u := range users() {
-		cycles := countFromEnv(t, "CHAOSCTL_E2E_CYCLES", 2-i) // one user shows that a fault works again in the same sandbox
+		cycles := countFromEnv(t, "CHAOSCTL_E2E_CYCLES", int(needs.Seeds(1, 2))) // the second shows that a fault works again in a sandbox
 		for _, fault := range faultNames(t, u) {
 			t.Run(u.String()+"/"+fault, func(t *testing.T) {
 				if i > 0 { // the first user has run each fault

@@ -58,6 +58,7 @@ func TestEntryOfAChainAcceptsOnlyItsCause(t *testing.T) {
 }
 
 func TestLossThatAKillCausesBlamesNoSync(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	s := runCauses(newCausesProject(t), 1, "power_cut", "--set", "bug=forgets")
 	if f := s.Failures[0]; !slices.Equal(f.Cause.Faults, []string{"kill"}) || f.PowerCut != nil || slices.Contains(s.BrokenGuarantees, "synced") {
@@ -73,6 +74,7 @@ func TestADescriptionRefusesAnotherProgram(t *testing.T) {
 }
 
 func TestReportsShowTheSmallestCase(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	p := newCausesProject(t)
 	r := p.run(t, currentUser(), "run", "--system", "causes.yaml", "--cycles", "1", "--fault", "power_cut", "--set", "bug=forgets", "--id", "it")

@@ -5,9 +5,12 @@ package e2e_test
 import (
 	"strings"
 	"testing"
+
+	"chaosctl/test/support/needs"
 )
 
 func TestLossAtACleanStop(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	const put = `{request: "PUT /{{.Key}}", body: "{{.Value}}"}`
 	for name, workload := range map[string]string{

@@ -52,6 +52,7 @@ func TestClientWithoutList(t *testing.T) {
 
 // TestBrokenClient expects that the service is not blamed for its client, and that the client's words are kept.
 func TestBrokenClient(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	for want, methods := range map[string]string{
 		"No module named 'no_such_driver'": "    import no_such_driver\n",

@@ -64,6 +64,7 @@ func withDataOutside(description string) string {
 }
 
 func TestKillsTestDataOutside(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	const each = ordersNode + `operations: {order: {request: "PUT /orders/{{.Key}}", body: "{}"}}
 invariants: {kept: {each: order, request: "GET /orders/{{.Key}}"}}
@@ -132,6 +133,7 @@ func TestControlTellsAnOutageFromAnEmptyStock(t *testing.T) {
 }
 
 func TestSingleReadsConfirmTheFinalList(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	for variant, want := range map[string]struct {
 		status  int

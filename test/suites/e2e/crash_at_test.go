@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"chaosctl/metrics"
+	"chaosctl/test/support/needs"
 )
 
 func TestCrashAtACallExposesAnUnsafeReplacement(t *testing.T) {
@@ -22,6 +23,7 @@ func TestCrashAtACallExposesAnUnsafeReplacement(t *testing.T) {
 
 // The script stays the parent of the server.
 func TestReplayHoldsTheDrawnFunction(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	r := chaosctl(t, currentUser(), "run", "--bin", script(t, program("tinyserver")+` "$@"`, "exit $?"), "--cycles", "1",
 		"--fault", "crash_at(node=0,hold=100ms,wait=30s)")

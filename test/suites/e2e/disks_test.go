@@ -104,6 +104,7 @@ func crashReport(t *testing.T, r result, status int) (report crashpoints.Report)
 }
 
 func TestCrashPointsOfTheServer(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	needRoot(t)
 	report := crashReport(t, chaosctl(t, 0, "crash-points", "--writes", "4", "--include-start", "--crashes-only", "--output", "json"), 0)
@@ -162,6 +163,7 @@ func TestCrashPointsTearWrites(t *testing.T) {
 }
 
 func TestNeedlessTornAppendIsNotBlamed(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	needRoot(t)
 	r := chaosctl(t, 0, "crash-points", "--system", absolute(t, "testdata/slots.yaml"), "--set", "habit=strict-copying", "--writes", "2",

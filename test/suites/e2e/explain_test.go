@@ -133,6 +133,7 @@ func TestLossAtAPowerCutTellsItsStoryAndCanBeSent(t *testing.T) {
 }
 
 func TestDataIsKeptWithSecretsOnlyOnRequest(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	p := newLazyProject(t, "vars: {token: {secret: true}}\n")
 	run := []string{"run", "--system", "store.yaml", "--set", "token=abcdef123456", "--fault", "power_cut", "--cycles", "1", "--out", "runs", "--id"}
@@ -149,6 +150,7 @@ func TestDataIsKeptWithSecretsOnlyOnRequest(t *testing.T) {
 }
 
 func TestACrashAtACallNamesTheUnsyncedFile(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	const fault = "crash_at(call=write,file=ledger.dat,end=power_cut,hold=0s)"
 	r := newLazyProject(t, "").run(t, currentUser(), "run", "--system", "store.yaml", "--fault", fault, "--cycles", "1")
@@ -157,6 +159,7 @@ func TestACrashAtACallNamesTheUnsyncedFile(t *testing.T) {
 }
 
 func TestCrashPointsNameTheUnsyncedFile(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	r := newLazyProject(t, "").run(t, currentUser(), "crash-points", "--system", "store.yaml", "--writes", "30")
 	r.wantStatus(t, 1)

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"chaosctl/test/support/needs"
 )
 
 // withScripts returns a command of root whose PATH begins with shell scripts, which are given by their names.
@@ -113,6 +115,7 @@ func TestDoctorLimitsEachProbe(t *testing.T) {
 }
 
 func TestDoctorWithoutNamespaces(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	w := newWorkspaceOnAnyHost(t, currentUser())
 	r := w.runCommand(t, w.confined(t, "doctor"))

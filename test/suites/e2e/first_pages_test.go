@@ -17,6 +17,7 @@ import (
 // TestTutorial follows the tutorial without root: it saves its files, and runs its commands. It runs alone, because its search takes
 // all idle processors.
 func TestTutorial(t *testing.T) {
+	needs.Long(t)
 	needs.Namespaces(t)
 	r := newReader(t, ordinaryUser())
 	r.copyExample(t, "tutorial", "examples/tutorial")

@@ -125,6 +125,7 @@ func TestReplayTriesTheOtherSteps(t *testing.T) {
 }
 
 func TestSearchRunsRegressionsFirst(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	p := newProject(t, "forgets")
 	p.save("store.yaml", snapshotsDescription+"regressions: kept\n")

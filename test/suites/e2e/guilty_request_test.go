@@ -37,6 +37,7 @@ func (p project) saveKnown(entries []metrics.KnownFailure) {
 const lostCredit = `on operation "credit" drop_acks(request="POST /credit/*",count=1,for=4s) with(burst=1)`
 
 func TestTrialNarrowsAFaultOnLinksToItsRequest(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	p := bankProject(t)
 	coarse := []string{"--cycles", "1", "--schedule", "after 100ms drop_acks(node=ledger,direction=in,for=1s) with(burst=40,clients=16)"}

@@ -76,18 +76,31 @@ func imageWorkspace(t *testing.T, u user) workspace {
 	return w
 }
 
-func TestImageAsRoot(t *testing.T) {
-	t.Parallel()
+// imageRunner returns a workspace of root, and a function that runs a command on the image there.
+func imageRunner(t *testing.T) (workspace, func(status int, args string) result) {
+	t.Helper()
 	needRoot(t)
 	w := imageWorkspace(t, 0)
-	run := func(status int, args string) result {
+	return w, func(status int, args string) result {
 		t.Helper()
 		os.RemoveAll(filepath.Join(w.dir, "runs"))
 		r := w.run(t, 0, strings.Fields(args+" --system root.yaml")...)
 		r.wantStatus(t, status)
 		return r
 	}
+}
+
+func TestImageAsRoot(t *testing.T) {
+	t.Parallel()
+	w, run := imageRunner(t)
 	run(0, "run --fault stop --fault freeze(for=100ms) --fault power_cut --fault crash_at(function=main.load,during=start)")
+	wantOwnFileUnchanged(t, w)
+}
+
+func TestImageAsRootUnderOtherFaults(t *testing.T) {
+	needs.Long(t)
+	t.Parallel()
+	w, run := imageRunner(t)
 	for _, data := range []string{"/data", "/srv"} { // a volume, and the writable layer
 		run(0, "run --fault crash_at(call=sync,file=rows) --fault disk_error(operation=write) --set data="+data)
 		r := run(1, "run --fault power_cut --settle-timeout 1s --set sync=false --set data="+data)
@@ -99,12 +112,18 @@ func TestImageAsRoot(t *testing.T) {
 	run(0, "crash-points --writes 2 --crashes-only")
 	run(1, "run --fault upgrade --bin-next broken.tar --settle-timeout 1s --writes 100")
 	run(3, "run --fault none --set first=missing").wantOneError(t, "exit status 127")
+	wantOwnFileUnchanged(t, w)
+}
+
+func wantOwnFileUnchanged(t *testing.T, w workspace) {
+	t.Helper()
 	if text, _ := os.ReadFile(filepath.Join(w.dir, "mine")); string(text) != "mine" {
 		t.Errorf("the container has changed the user's file to %q", text)
 	}
 }
 
 func TestImageLosesPowerWithoutRoot(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	u := ordinaryUser()
 	w := imageWorkspace(t, u)

@@ -8,10 +8,13 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"chaosctl/test/support/needs"
 )
 
 // TestKnownFailure pastes the printed entry of a store that loses everything in a crash.
 func TestKnownFailure(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	u := currentUser()
 	w := newWorkspace(t, u)

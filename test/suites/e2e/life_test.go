@@ -41,6 +41,7 @@ defaults: {nodes: 1, max_recovery: 2s}
 const sweepLife = "crash-points --writes 2 --seed 1 --fail-fast --output json"
 
 func TestCrashPointsCoverAWholeLife(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	for name, test := range map[string]struct{ bug, requests, fault, point string }{
 		"recovery":    {"unsynced-recovery", lifeRows, "power_cut", "during the recovery"},
@@ -107,6 +108,7 @@ func TestErrorPointsReplay(t *testing.T) {
 }
 
 func TestErrorPointsHaveShortWritesAndAFullDisk(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	for bug, test := range map[string]struct{ fault, point string }{
 		"ignores-count": {"disk_error(call=write,file=journal)", "after half of its bytes"},
@@ -152,6 +154,7 @@ func TestPassedKillPointsAreConclusive(t *testing.T) {
 }
 
 func TestCrashPointsOfAnUnsyncedStoreAreConclusive(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	w := newLifeStore(t, "none", lifeRows+"guarantees: {synced: false}")
 	const schedule = "power_cut with(crash_points=all,writes=2,clients=1)"
@@ -160,6 +163,7 @@ func TestCrashPointsOfAnUnsyncedStoreAreConclusive(t *testing.T) {
 
 // The node puts a folder in the place of the report, which then cannot be stored, as on a full disk.
 func TestSweepWithoutItsResultKeepsItsPoints(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	w := newLifeStore(t, "unsynced-recovery", lifeRows)
 	run := filepath.Join(w.dir, "runs", "crash-points", "a")

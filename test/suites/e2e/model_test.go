@@ -43,6 +43,7 @@ func (w workspace) runConfined(t *testing.T, command string) result {
 func ordinaryUser() user { return users()[len(users())-1] }
 
 func TestCrashPointsFindClassicMistakesWithoutPrivileges(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	for _, habit := range []string{"no-sync", "rewrite", "rename-first", "unlink-first", "early-pointer", "wrong-directory", "early-truncate"} {
 		t.Run(habit, func(t *testing.T) {
@@ -78,6 +79,7 @@ func TestPowerCutsWithoutRoot(t *testing.T) {
 }
 
 func TestFailedSyncLosesDataWithoutRoot(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	for habit, status := range map[string]int{"careless": 1, "careful": 0} {
 		w := newWorkspace(t, ordinaryUser())
@@ -94,6 +96,7 @@ func TestFailedSyncLosesDataWithoutRoot(t *testing.T) {
 }
 
 func TestHiddenCallsLeaveSyncedUntested(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	for habit, reason := range map[string]string{"aio": "the node uses AIO", "undumpable": "cannot be inspected", "needed-ring": "io_uring"} {
 		t.Run(habit, func(t *testing.T) {
@@ -119,6 +122,7 @@ func TestHiddenCallsLeaveSyncedUntested(t *testing.T) {
 }
 
 func TestCrashPointsFallBackToTheDrive(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	needRoot(t)
 	for _, habit := range []string{"aio", "own-listener"} {
@@ -185,6 +189,7 @@ func TestFixCountsOnlyOnADiskThatHasFailed(t *testing.T) {
 }
 
 func TestMappingOfAReadOnlyDescriptorSyncsNothing(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	w := newHabitStore(t, newWorkspaceOnAnyHost(t, currentUser()), "read-only-map")
 	const command = "run --settle-timeout 1s --fault power_cut"
@@ -201,6 +206,7 @@ func TestIdleRingHidesNoMissingSync(t *testing.T) {
 }
 
 func TestDataThatNoCutTakesLeavesSyncedUntested(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	const (
 		read = "a restarted node read"

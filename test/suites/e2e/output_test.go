@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"chaosctl/metrics"
+	"chaosctl/test/support/needs"
 )
 
 // legacySummary is the jq program that summarized the records of the former harness.
@@ -66,6 +67,7 @@ func TestFormerSummaryProgram(t *testing.T) {
 // TestCron runs without a terminal. With --quiet, a pass prints nothing and a failure prints one block. There are
 // no control characters.
 func TestCron(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	pass := chaosctl(t, currentUser(), "run", "--quiet", "--fault", "pause", "--cycles", "1")
 	pass.wantStatus(t, 0)

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"chaosctl/test/support/needs"
 )
 
 func TestUpRunsAnExistingSuite(t *testing.T) {
@@ -66,7 +68,7 @@ func TestPytestStartsItsClusters(t *testing.T) {
 	if out, err := exec.CommandContext(t.Context(), "sh", "-c", install, env, absolute(t, "../../../runner/tools/up/python")).CombinedOutput(); err != nil {
 		t.Fatalf("%v:\n%s", err, out)
 	}
-	for _, lab := range []string{"sandbox", "plain"} {
+	for _, lab := range []string{"sandbox", "plain"}[:needs.Seeds(1, 2)] {
 		w := withOwnTests(t, newWorkspace(t, currentUser()))
 		w.writeText(t, "pytest.ini", fmt.Sprintf("[pytest]\nchaos_system = postgres.yaml\nchaos_flags = --lab %s\nchaos_program = %s\n", lab, program("chaosctl")))
 		w.writeText(t, "conftest.py", "import os\nprint(os.environ['CHAOS_ADDRESS'], file=open('addresses', 'a'), flush=True)\n")

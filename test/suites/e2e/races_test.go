@@ -35,6 +35,9 @@ func TestGuardedStepsPassTheirRaces(t *testing.T) {
 	t.Parallel()
 	for _, guard := range []string{"for_update", "unique_index", "serializable", "version", "redis_lock"} {
 		t.Run(guard, func(t *testing.T) {
+			if guard != "for_update" {
+				needs.Long(t)
+			}
 			t.Parallel()
 			s := invoicesProject(t).race(0, guard, []string{"step=2", "step=2,second=cancel", "step=2,client=other,holds=first"})
 			if s.Database.Compared < 6 || len(s.Database.Differences) > 0 || s.Races != nil {
@@ -80,6 +83,7 @@ func TestServerErrorOfARaceIsOnlyListed(t *testing.T) {
 }
 
 func TestInvariantThatASerialOrderBreaksJudgesNoRace(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	p := invoicesProject(t)
 	p.edit("invoices.yaml", "operations:", `all_or_nothing: false

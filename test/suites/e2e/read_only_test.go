@@ -24,6 +24,7 @@ func runReadOnly(t *testing.T, habit string, status int, flags ...string) metric
 const allowsRefusals = "--guarantees=durable,manual-failover,restart-after-disk-error"
 
 func TestNodeIsRestartedAfterADiskError(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	if hint := finding(t, runReadOnly(t, "correct", 1), "recovery_time").Hint; !strings.Contains(hint, "restart_after_disk_error: true") {
 		t.Errorf("the hint is %q", hint)

@@ -91,6 +91,7 @@ func TestFailedCrashPointHasAReproducer(t *testing.T) {
 }
 
 func TestUnreadableCrashPointIsAnOutage(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	needRoot(t)
 	p := newProject(t, "unreadable")

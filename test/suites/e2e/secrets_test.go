@@ -210,6 +210,7 @@ func TestCredentialsAreReadFromTheDescriptionAgain(t *testing.T) {
 }
 
 func TestSecretsWithWorkers(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	t.Run("declared", func(t *testing.T) { testSecretsWithWorkers(t, newEchoing(t)) })
 	t.Run("undeclared", func(t *testing.T) { testSecretsWithWorkers(t, newUndeclared(t)) })
@@ -283,6 +284,7 @@ func TestSecretsOfAnAttachedService(t *testing.T) {
 }
 
 func TestRecordingIsKeptUnlessItHasACredential(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	for command, repeated := range map[string]int{"env ": 0, `sh -c 'echo $TOKEN >{{.Dir}}/conf; exec $0 $@' env `: 2} {
 		e := echoing{workspace: newHabitStore(t, newWorkspace(t, currentUser()), "no-sync"), t: t}

@@ -94,6 +94,7 @@ func TestSelftestFails(t *testing.T) {
 }
 
 func TestSelftestRefuses(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	for _, test := range []struct {
 		args   []string

@@ -7,9 +7,11 @@ import (
 	"testing"
 
 	"chaosctl/runner/reproducer"
+	"chaosctl/test/support/needs"
 )
 
 func TestServerErrorFailsOnlyAnApplicationThatSwallowsIt(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	const fault = `server_error(request="HSET keys",error=oom,count=1,for=10s)`
 	u := currentUser()

@@ -6,11 +6,13 @@ import (
 	"testing"
 
 	"chaosctl/metrics"
+	"chaosctl/test/support/needs"
 )
 
 const shardedStore = "testdata/sharded/store.yaml"
 
 func TestShardedStorePassesOnAReusedCluster(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	r := chaosctl(t, currentUser(), "run", "--system", absolute(t, shardedStore), "--fault", "none", "--workload", "mixed", "--cycles", "2", "--reuse", "2")
 	r.wantStatus(t, 0)

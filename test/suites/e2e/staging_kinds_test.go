@@ -117,6 +117,7 @@ func TestHealUntilTheNodeIsReady(t *testing.T) {
 }
 
 func TestNextRunHealsWhatAnEarlierOneHasLeft(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	s := newStaging(t, plainHost, "[ ! -e /run/broken ] || { sleep 1; exit 1; }")
 	s.hosts[1].Run("touch /run/broken")

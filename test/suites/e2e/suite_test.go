@@ -41,6 +41,7 @@ func TestSearchSweepsTheCallsOfASuite(t *testing.T) {
 }
 
 func TestCorrectApplicationPassesItsSuite(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	_, run := suiteWorkspace(t)
 	run(0, strings.Fields("run --system app.yaml --parallel 1 -- /usr/bin/python3 -m unittest api.SignUp"), "fault=race")
@@ -55,6 +56,7 @@ func TestPollsThatBeginLateDoNotHoldUpASuite(t *testing.T) {
 }
 
 func TestSuiteShowsWhatNoRowShows(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	for bug, test := range map[string]struct{ round, want string }{
 		"hidden_error": {`"GET /users/*" server_error(node=web,request="SELECT FROM profiles",error=timeout,count=1)`, "b'0' != b'1'"},

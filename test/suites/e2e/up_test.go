@@ -15,6 +15,8 @@ import (
 	"testing"
 
 	"github.com/creack/pty"
+
+	"chaosctl/test/support/needs"
 )
 
 func withOwnTests(t *testing.T, w workspace) workspace {
@@ -59,6 +61,7 @@ func TestUpLosesTheResponseToACommit(t *testing.T) {
 }
 
 func TestUpCutsPower(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	u := slices.Max(users())
 	w := withOwnTests(t, newWorkspace(t, u))
@@ -71,6 +74,7 @@ func TestUpCutsPower(t *testing.T) {
 }
 
 func TestUpNoticesDataThatAPowerCutMisses(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	for _, u := range users() {
 		w := withOwnTests(t, newWorkspace(t, u))

@@ -156,6 +156,7 @@ func (w workspace) startWorkerOnSmallDisk(t *testing.T, args ...string) *process
 
 // TestWorkersGetTheirFiles runs a campaign whose files are gone before the first worker starts. That worker's disk fills up in a cycle.
 func TestWorkersGetTheirFiles(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	u := currentUser()
 	w := newWorkspace(t, u)

@@ -30,7 +30,7 @@ func Long(tb testing.TB) {
 	}
 }
 
-// Seeds returns how many seeds a random test uses: a few for each change, and many with the build tag long.
+// Seeds returns how many seeds or variants a test uses: a few for each change, and many with the build tag long.
 func Seeds(few, many uint64) uint64 {
 	if hasLongTag {
 		return many
