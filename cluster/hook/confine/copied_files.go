@@ -19,14 +19,14 @@ type copiedFiles struct {
 	*mover
 	view    *overlay.View
 	layers  string
-	shared  []string
+	dir     string   // of the nodes
 	missing []string // shared paths that the host lacks, so that they could not be bound
 }
 
 // newCopiedFiles changes the mounts of a thread.
 func newCopiedFiles(thread *procs.Thread, o Options, shared []string) (hostFiles, error) {
 	dir := withoutLinks(o.Dir)
-	f := &copiedFiles{layers: filepath.Join(dir, ".layers"), shared: append(slices.Clone(shared), dir, "/run")}
+	f := &copiedFiles{layers: filepath.Join(dir, ".layers"), dir: dir}
 	f.missing = slices.DeleteFunc(slices.Clone(shared), exists)
 	plan := overlay.Plan{Root: "/", Shared: append(slices.Clone(shared), dir), Needed: []string{withoutLinks(o.Folder), withoutLinks("/tmp")}}
 	plan.Wanted = append([]string{"/var/tmp"}, f.missing...)
@@ -58,8 +58,9 @@ func exists(path string) bool {
 
 func (f *copiedFiles) matches() []seccomp.Match { return moveCalls() }
 
+// isOwnSocket leaves out the shared folders, in which the host may have sockets too. A sandbox has its own /run.
 func (f *copiedFiles) isOwnSocket(path string) bool {
-	return f.view.IsCopy(path) || isWithin(f.shared, path)
+	return isWithin([]string{f.dir, "/run"}, path) || f.view.IsCopy(path)
 }
 
 func (f *copiedFiles) refused() (files, calls []string) { return nil, nil }

@@ -151,6 +151,9 @@ func TestServersOfTheHostAreRefusedAndNamed(t *testing.T) {
 				if connections.Load() > 0 || strings.Contains(r.stdout, "FAIL") {
 					t.Errorf("the server has got %d connections:\n%s", connections.Load(), r.stdout)
 				}
+				if network == "unix" { // a folder that may change does not open the servers in it
+					c.campaign(3, flags+" --fault none --set on_refusal=skip --allow "+c.dir)
+				}
 				c.campaign(0, flags+" --fault none --allow "+address)
 				if connections.Load() == 0 {
 					t.Error("the allowed server has got no connection")
