@@ -3,6 +3,11 @@ package cluster
 import (
 	"fmt"
 	"os/exec"
+	"slices"
+	"strconv"
+	"strings"
+
+	"chaosctl/internal/stdlib/each"
 )
 
 // Confinement keeps the processes of one cluster from the files and the servers of the host.
@@ -36,27 +41,31 @@ func RefusalsOf(s Server) Refusals {
 	return Refusals{}
 }
 
-// Notes returns a sentence for each refusal, with the way to go on.
+// Notes names the refused servers and files, with the way to go on.
 func (r Refusals) Notes() (notes []string) {
-	for _, server := range r.Servers {
-		notes = append(notes, fmt.Sprintf("chaosctl refused the connections to %q, which is outside the run: replace that server by a role, "+
-			"such as a database with \"system\" or a mock, and give the service its address; --allow lets it reach the real one", server))
+	if len(r.Servers) > 0 {
+		notes = append(notes, "chaosctl refused the connections to "+quoteAll(r.Servers)+", outside the run: replace that server by a role, "+
+			`such as a database with "system" or a mock, and give the service its address; --allow lets it reach the real one`)
 	}
-	for _, file := range r.Files {
-		notes = append(notes, fmt.Sprintf("chaosctl refused a change of %q, because it cannot give a cluster its own copy on this host: "+
-			"keep the file in {{.Dir}}, or use a host with namespaces; --allow lets the service change the real one", file))
+	if len(r.Files) > 0 {
+		notes = append(notes, "chaosctl refused a change of "+quoteAll(r.Files)+", because only the sandbox gives a cluster its own copy: "+
+			"use that, or keep such files in {{.Dir}}; --allow lets the service change a real folder")
 	}
 	return notes
 }
 
 // Causes is Notes for a cluster that has failed. Many programs look for an optional server, so only then is a vacant address of interest.
 func (r Refusals) Causes() []string {
-	causes := r.Notes()
-	for _, address := range r.Vacant {
-		causes = append(causes, fmt.Sprintf("no server of the run listens at %q: if the service needs one, add it as a role, "+
-			"and give the service its address", address))
+	if len(r.Vacant) == 0 {
+		return r.Notes()
 	}
-	return causes
+	return append(r.Notes(), "no server of the run listens at "+quoteAll(r.Vacant)+": if the service needs one, add it as a role, "+
+		"and give the service its address")
+}
+
+// quoteAll sorts the names, so that the notes of different cycles are equal.
+func quoteAll(names []string) string {
+	return strings.Join(each.Map(slices.Sorted(slices.Values(names)), strconv.Quote), ", ")
 }
 
 // Advice is Causes for a cluster that does not start or work at all. Most programs do without a call that they have only tried.

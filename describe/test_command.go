@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -14,7 +13,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/system"
-	"chaosctl/internal/stdlib/each"
+	"chaosctl/describe/internal/expand"
 )
 
 const (
@@ -84,12 +83,12 @@ func (d driverRunner) asTestCommand(cmd *exec.Cmd, n cluster.NodeConfig) error {
 	}
 	cmd.Args = words
 	cmd.Dir = tests.folder
-	endpoints := each.Map(n.Addresses, func(host string) cluster.Endpoint { return cluster.Endpoint{Host: host} })
+	endpoints := make([]cluster.Endpoint, len(n.Addresses))
 	for i := range endpoints {
-		e := &endpoints[i]
-		e.Role = d.topology.roles.Of(i).Name
-		e.Port = d.topology.portOf(i)
-		e.Address = net.JoinHostPort(e.Host, fmt.Sprint(e.Port))
+		address := d.topology.address(n, i)
+		endpoints[i] = cluster.Endpoint{
+			Role: d.topology.roles.Of(i).Name, Host: expand.HostOf(address), Port: d.topology.portAt(i, address), Address: address,
+		}
 	}
 	described, describedErr := suiteProvider(d).SuiteVariables(n)
 	cmd.Env = slices.Concat(cmd.Env, []string{"PWD=" + tests.folder}, cluster.EndpointVariables(endpoints, n.Index), described)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/cluster"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/cycle/behaviour"
 	"chaosctl/runner/effects"
@@ -43,13 +44,14 @@ func newDeployment() *deployment {
 
 // pastCycles holds the facts that the cycles of a runner have found out about the system, on any cluster.
 type pastCycles struct {
-	writers           []int // the nodes that accepted changes in the last warm-up
-	hasWarmedUp       bool  // a cycle has reached its load
-	hasSettleTimedOut bool  // the nodes of a cycle did not agree in time
-	needsPeersToRead  bool  // a restarted node could not be read while it was cut off
-	hasFinished       bool  // a cycle has its result
-	worksConfined     bool  // a cycle without faults has passed, although the confinement has refused something
-	wasShort          bool  // the last attempt took at most shortCycle
+	writers           []int            // the nodes that accepted changes in the last warm-up
+	hasWarmedUp       bool             // a cycle has reached its load
+	hasSettleTimedOut bool             // the nodes of a cycle did not agree in time
+	needsPeersToRead  bool             // a restarted node could not be read while it was cut off
+	hasFinished       bool             // a cycle has its result
+	worksConfined     bool             // a cycle without faults has passed, although the confinement has refused something
+	wasShort          bool             // the last attempt took at most shortCycle
+	refused           cluster.Refusals // by the confinements of all clusters
 	read              readCalibration
 	behaviours        behaviour.Known
 	effects           effects.Knowledge

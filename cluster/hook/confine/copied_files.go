@@ -29,7 +29,7 @@ func newCopiedFiles(thread *procs.Thread, o Options, shared []string) (hostFiles
 	f := &copiedFiles{layers: filepath.Join(dir, ".layers"), dir: dir}
 	f.missing = slices.DeleteFunc(slices.Clone(shared), exists)
 	plan := overlay.Plan{Root: "/", Shared: append(slices.Clone(shared), dir), Needed: []string{withoutLinks(o.Folder), withoutLinks("/tmp")}}
-	plan.Wanted = append([]string{"/var/tmp"}, f.missing...)
+	plan.Wanted = f.missing
 	if o.Folder == "" {
 		plan = overlay.Plan{Root: "/tmp", Shared: slices.Concat(plan.Shared, overlay.FoldersIn("/tmp"))}
 	}

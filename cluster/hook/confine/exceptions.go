@@ -32,9 +32,7 @@ func splitExceptions(allowed []string) (paths, servers []string) {
 			servers = append(servers, target)
 		case err == nil && info.Mode().Type() != os.ModeSocket:
 			paths = append(paths, withoutLinks(target))
-		case err == nil:
-			servers = append(servers, withoutLinks(target))
-		default: // it may become either, or be a socket in the /run of the host
+		default: // a socket must also show through the copy; a missing path may become either, or be in the /run of the host
 			paths = append(paths, withoutLinks(target))
 			servers = append(servers, withoutLinks(target))
 		}

@@ -48,7 +48,7 @@ type guard struct {
 
 	isOwnSocket func(path string) bool // adds to own
 	listened    map[localPort]bool
-	isOnlyLimit bool // the command has the files of the host, so it reaches the sockets among them even from a sandbox
+	isOnlyLimit bool // the command has the files of the host, so it reaches all sockets among them even from a sandbox
 
 	mu   sync.Mutex // guards seen
 	seen Connections
@@ -308,7 +308,7 @@ func (g *guard) admit(call seccomp.Call, p peer) seccomp.Decision {
 	g.note(&g.seen.Servers, p)
 	g.forgetVacant(p.internet.Port())
 	switch {
-	case g.reach.Outside == nil, g.isOnlyLimit && p.file.Exists:
+	case g.reach.Outside == nil, p.file.Exists:
 		g.reveal(p.file.Path)
 		return seccomp.Decision{}
 	case call.Number != unix.SYS_CONNECT: // only a connected socket can be brought into a sandbox

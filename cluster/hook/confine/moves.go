@@ -69,6 +69,9 @@ func (m *mover) rename(from, to string, flags uint) seccomp.Decision {
 	if unix.Lstat(from, &source) != nil {
 		return seccomp.Decision{}
 	}
+	if source.Mode&unix.S_IFMT == unix.S_IFREG && flags == 0 && isBoundFile(to) { // the kernel would return EBUSY
+		return resultOf(overwrite(from, to))
+	}
 	// An overlay cannot rename a folder of the host.
 	isOverlaidFolder := source.Mode&unix.S_IFMT == unix.S_IFDIR && m.mounts[mountOf(from)] == "overlay" && mountOf(from) == mountOf(to)
 	if !isOverlaidFolder && !m.areApart(from, to) {
@@ -98,6 +101,21 @@ func mountOf(path string) uint64 {
 		return 0
 	}
 	return stat.Mnt_id
+}
+
+// isBoundFile reports whether a file is a mount of its own, as an allowed one is.
+func isBoundFile(path string) bool {
+	var stat unix.Statx_t
+	err := unix.Statx(unix.AT_FDCWD, path, unix.AT_SYMLINK_NOFOLLOW, unix.STATX_TYPE, &stat)
+	return err == nil && stat.Mode&unix.S_IFMT == unix.S_IFREG && stat.Attributes&unix.STATX_ATTR_MOUNT_ROOT != 0
+}
+
+// overwrite moves the content of a file into another one.
+func overwrite(from, to string) error {
+	if err := exec.Command("cp", "--", from, to).Run(); err != nil {
+		return unix.EBUSY
+	}
+	return unix.Unlink(from)
 }
 
 // placeCopy lets a copy appear at once.

@@ -11,6 +11,8 @@ import (
 
 	"github.com/moby/sys/mountinfo"
 	"golang.org/x/sys/unix"
+
+	"chaosctl/internal/linux/procs"
 )
 
 // Plan says which files of the host a thread gets a copy of. Its paths are absolute and have no links.
@@ -49,6 +51,7 @@ func CoverHost(layers string, p Plan) (_ *View, err error) {
 			v.Close()
 		}
 	}()
+	v.isRootless = procs.InUserNamespace()
 	shared := openAll(p.Shared)
 	defer closeAll(shared)
 	uncovered, err := v.coverAll(p)
@@ -128,6 +131,9 @@ func (v *View) coverNow(s source, needed []string) error {
 		if contains(t.root, path) {
 			v.seedFolders(path)
 		}
+	}
+	if v.isRootless && t.root != "/usr" && t.root != "/etc" { // they have many folders, and none for the data of a user
+		v.seedOwnFolders(t)
 	}
 	v.resets++
 	err := v.mount(t, fmt.Sprint(pathOf(v.layers), "/", v.resets))

@@ -28,6 +28,8 @@ type View struct {
 	seeds  map[string]seed
 	links  map[uint64][]string // the names of files with hard links, by inode; nil until they are needed
 
+	isRootless bool // only CoverHost sets it
+
 	resets   int
 	isStale  bool
 	revealed map[string]bool

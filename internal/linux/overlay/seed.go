@@ -45,6 +45,31 @@ func (v *View) seedFolders(path string) {
 	}
 }
 
+// seedOwnFolders adds the ways to the folders of this user that lie below those of others, such as /var/lib/shop. It searches the
+// upper levels of a tree first, and gives up on a large one.
+func (v *View) seedOwnFolders(t *tree) {
+	const maxFolders = 500
+	pending := []string{t.root}
+	for i := 0; i < min(len(pending), maxFolders); i++ {
+		entries, _ := os.ReadDir(t.inLower(pending[i])) // a folder that is closed holds nothing that the user could change
+		for _, entry := range entries {
+			path := filepath.Join(pending[i], entry.Name())
+			if !entry.IsDir() || v.isMount(path) {
+				continue
+			}
+			info, err := entry.Info()
+			isOwn := err == nil && int(statOf(info).Uid) == os.Geteuid()
+			if !isOwn {
+				pending = append(pending, path)
+			}
+			hasCopiedParent := i == 0 && isOwn
+			if !hasCopiedParent && unix.Access(t.inLower(path), unix.W_OK) == nil {
+				v.seedFolders(path)
+			}
+		}
+	}
+}
+
 func (v *View) addSeed(path string, s seed) {
 	v.seedFolders(filepath.Dir(path))
 	if v.seeds[path] < s && unix.Access(v.Real(path), unix.R_OK) == nil {

@@ -175,7 +175,7 @@ func TestSuiteReachesOnlyTheCluster(t *testing.T) {
 			}, "\n")
 			os.WriteFile(filepath.Join(h.dir, "work", "up.yaml"), []byte(description), 0o644)
 			h.expect(pass, "cd work; "+prefix+"chaosctl up --system up.yaml --allow ../other/agent --lab "+lab+sh(script),
-				fmt.Sprintf(`refused the connections to "%s/docker.sock"`, other), fmt.Sprintf(`refused the connections to "%s/mysql.sock"`, other))
+				"refused the connections to", fmt.Sprintf(`"%s/docker.sock"`, other), fmt.Sprintf(`"%s/mysql.sock"`, other))
 			wantNone(t, &connections)
 		})
 	}

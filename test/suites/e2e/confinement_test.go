@@ -3,6 +3,7 @@
 package e2e_test
 
 import (
+	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -71,6 +72,11 @@ func (c checkout) campaign(status int, flags string, words ...string) result {
 	r := c.runCommand(c.t, cmd)
 	r.wantStatus(c.t, status)
 	return r
+}
+
+func (c checkout) edit(name, from, to string) {
+	c.t.Helper()
+	c.writeText(c.t, name, strings.Replace(string(fileContent(c.t, filepath.Join(c.dir, name))), from, to, 1))
 }
 
 func (c checkout) wantUnchanged() {
@@ -177,8 +183,12 @@ func TestRefusedServerExcusesNoLoss(t *testing.T) {
 	description := string(fileContent(t, filepath.Join(c.dir, "app.yaml")))
 	description = strings.Replace(description, "python3 app.py", `sh -c 'rm -f {{.Dir}}/*; exec python3 {{.Folder}}/app.py'`, 1)
 	c.writeText(t, "app.yaml", strings.Replace(description, "durable: false", "durable: true", 1))
-	r := c.campaign(1, "--fault kill --cycles 1 --set orders= --set on_refusal=ignore --set provider=127.0.0.1:9")
-	wantPrinted(t, r, "127.0.0.1:9")
+	const flags = "--fault kill --cycles 1 --set orders= --set on_refusal=ignore --set provider=127.0.0.1:9"
+	wantPrinted(t, c.campaign(1, flags), "127.0.0.1:9")
+
+	// The control must not find the file that keeps the killed node from starting.
+	c.writeText(t, "app.yaml", strings.Replace(description, "rm -f {{.Dir}}/*;", "mkdir lock &&", 1))
+	wantPrinted(t, c.campaign(1, flags), "File exists")
 }
 
 func TestSuiteKeepsItsUser(t *testing.T) {
@@ -190,6 +200,41 @@ func TestSuiteKeepsItsUser(t *testing.T) {
 	c.before = c.files()
 	c.campaign(0, "--fault none --cycles 1")
 	c.wantUnchanged()
+}
+
+func TestSuiteFindsItsNodeInThePlainLab(t *testing.T) {
+	t.Parallel()
+	c := newCheckout(t, currentUser())
+	os.RemoveAll(filepath.Join(c.dir, "incoming"))
+	c.campaign(0, "--lab plain --fault none --cycles 1 --set orders= --set staging= --allow notes --",
+		"sh", "-c", `curl -fsS "http://$CHAOS_HOST:$CHAOS_PORT/" "http://$CHAOS_ADDRESS/"`)
+}
+
+func TestAllowedFileCanBeReplaced(t *testing.T) {
+	t.Parallel()
+	c := newCheckout(t, currentUser())
+	c.edit("app.yaml", "echo init >>{{.Folder}}/notes || true", `cd {{.Folder}} && echo new >state.tmp && python3 -c "import os; os.rename(\"state.tmp\", \"state\")"`)
+	c.writeText(t, "state", "old\n")
+	c.campaign(0, "--fault none --cycles 1 --allow state")
+	if state := c.files()["state"]; state != "new\n" {
+		t.Errorf("the allowed file has %q", state)
+	}
+}
+
+func TestCopyHasTheUsersFoldersBelowThoseOfRoot(t *testing.T) {
+	t.Parallel()
+	needRoot(t)
+	c := newCheckout(t, nobody)
+	parent, err := os.MkdirTemp("/var/tmp", "chaosctl-e2e-")
+	orders := filepath.Join(parent, "lib/orders")
+	if err := errors.Join(err, os.Chmod(parent, 0o755), os.MkdirAll(orders, 0o755), os.Chown(orders, nobody, nobody)); err != nil {
+		t.Fatal(err)
+	}
+	defer os.RemoveAll(parent)
+	c.campaign(0, "--fault none --cycles 1 --set orders="+orders)
+	if left, _ := os.ReadDir(orders); len(left) > 0 {
+		t.Errorf("the host has the orders %v", left)
+	}
 }
 
 // Under chaosctl up, no process can get a second filter.
