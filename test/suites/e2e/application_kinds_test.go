@@ -123,6 +123,7 @@ func wantResponseAsText(t *testing.T, r result) {
 }
 
 func TestOperationThatStaysBrokenFails(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	w := newWorkspace(t, currentUser())
 	w.putFile(t, "server.py", orderServer)

@@ -116,6 +116,7 @@ func TestBlindDescriptionIsInconclusive(t *testing.T) {
 }
 
 func TestControlTellsAnOutageFromAnEmptyStock(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	for variant, want := range map[string]struct {
 		status int

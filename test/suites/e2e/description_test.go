@@ -83,6 +83,7 @@ func TestBrokenDescribedFaults(t *testing.T) {
 
 // TestLifeOfNodes uses a service that needs init, user, FirstStart, form_cluster before ready, setup and a var.
 func TestLifeOfNodes(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	for _, u := range users() {
 		t.Run(u.String(), func(t *testing.T) {

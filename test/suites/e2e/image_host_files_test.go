@@ -15,6 +15,7 @@ import (
 
 	"chaosctl/test/support/gobuild"
 	"chaosctl/test/support/images"
+	"chaosctl/test/support/needs"
 )
 
 // privateHost runs a command as the user $1, with a /dev of that user and two more open files. It fails if one of them changes.
@@ -55,6 +56,7 @@ read_all: {request: GET /keys}
 `
 
 func TestImageLeavesHostFilesAlone(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	needRoot(t)
 	for _, u := range users() {

@@ -91,6 +91,7 @@ func TestRefusalsAfterAnErrorPassCrashPoints(t *testing.T) {
 }
 
 func TestErrorPointsReplay(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	for bug, call := range map[string]string{"ignores-read": "read", "goes-on": "write"} {
 		t.Run(bug, func(t *testing.T) {

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"chaosctl/test/support/needs"
 )
 
 // edit replaces a text in a file of the project.
@@ -21,6 +23,7 @@ func (p project) edit(name, from, to string) {
 }
 
 func TestUsersBelowAPrivateHome(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	needRoot(t)
 	const owner = 1001

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"chaosctl/test/support/needs"
 	"chaosctl/test/support/sshhosts"
 )
 
@@ -25,6 +26,9 @@ func TestPlainLabKeepsOtherUsersOutOfEveryPort(t *testing.T) {
 		"servers.yaml": "['amqp', 'nats', 'redis']", "etcd": "['etcd']", "nats": "['nats']", "redis": "['redis']",
 	} {
 		t.Run(system, func(t *testing.T) {
+			if system != "servers.yaml" {
+				needs.Long(t)
+			}
 			t.Parallel()
 			w := newWorkspace(t, currentUser())
 			w.writeText(t, "who_gets_in.py", string(fileContent(t, "testdata/who_gets_in.py")))

@@ -26,6 +26,7 @@ func TestUpRunsAnExistingSuite(t *testing.T) {
 }
 
 func TestUpRunsAnExistingSuiteWithoutNamespaces(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	w := withOwnTests(t, newWorkspaceOnAnyHost(t, currentUser()))
 	const script = `pytest test_suite.py -k 'not sandbox' && pytest -q test_deposit.py`

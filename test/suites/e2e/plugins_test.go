@@ -87,6 +87,7 @@ func TestStoredCampaignWithPlugins(t *testing.T) {
 }
 
 func TestBrokenPluginEndsTheCampaign(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	const injects = `inject) echo '{"effective":true}' ;;`
 	for _, c := range []struct {

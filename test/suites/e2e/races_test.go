@@ -74,6 +74,7 @@ func TestRaceOfASlowStepOutlastsTheTimeoutOfItsClient(t *testing.T) {
 }
 
 func TestServerErrorOfARaceIsOnlyListed(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	s := invoicesProject(t).race(0, "no_handler", []string{"step=2,holds=first"})
 	want := []metrics.RaceError{{Operation: "pay", Second: "a second pay", Request: "web → db: INSERT INTO closings", Status: 500}}

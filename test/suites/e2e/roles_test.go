@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"chaosctl/metrics"
+	"chaosctl/test/support/needs"
 )
 
 const redisApp = "../../../examples/systems/redis-app/redis-app.yaml"
@@ -17,6 +18,7 @@ func redisAppCampaign(t *testing.T, flags ...string) result {
 }
 
 func TestRecipeRedisApp(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	r := redisAppCampaign(t, "--fault", "kill(node=db)", "--fault", "kill(node=app)", "--fault", "partition(nodes=app,peers=db,for=2500ms)")
 	r.wantStatus(t, 0)

@@ -92,6 +92,7 @@ func block(t *testing.T, page, heading, language string) string {
 
 // TestOwnService follows docs/guides/describe.md as a new user would.
 func TestOwnService(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	page, err := os.ReadFile("../../../docs/guides/describe.md")
 	if err != nil {
