@@ -43,7 +43,7 @@ func PytestGuard() cluster.Program {
 		if !isUnix {
 			return errors.Join(errors.New("stdin must be a Unix socket"), err)
 		}
-		defer channel.Close()
+		defer func() { _ = channel.Close() }()
 		if err := checkGuard(); err != nil {
 			return json.NewEncoder(channel).Encode(guardResponse{Error: err.Error()})
 		}
