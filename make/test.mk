@@ -10,9 +10,10 @@ TAGS :=
 TEST_FLAGS = -vet=off $(BUILD_FLAGS) -tags '$(TAGS)' -timeout 90m
 
 # Go skips a package whose tests have passed with the same code, files and variables. It does not see what a child process reads, such
-# as a script. So -exec, which is a part of Go's key, gets a hash of all files but Go's and the manual's. Tests that build programs or
-# read the repository with tools are never skipped: they have a build tag, or the mark "//ci:cache never".
-OTHER_INPUTS = $(shell git ls-files -z --cached --others --exclude-standard -- ':!*.go' ':!*.md' | xargs -0 sha256sum 2>/dev/null | sha256sum | cut -c-16)
+# as a script. So -exec, which is a part of Go's key, gets a hash of all files but Go's, the manual's and those of testscript, which a
+# test reads itself. Tests that build programs or read the repository with tools are never skipped: they have a build tag, or the mark
+# "//ci:cache never".
+OTHER_INPUTS = $(shell git ls-files -z --cached --others --exclude-standard -- ':!*.go' ':!*.md' ':!*.txtar' | xargs -0 sha256sum 2>/dev/null | sha256sum | cut -c-16)
 cached       = -exec "env INPUTS=$(OTHER_INPUTS) $(1)"
 UNCACHED    := -count 1
 
