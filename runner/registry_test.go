@@ -1,6 +1,7 @@
 package runner_test
 
 import (
+	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/labs/sandboxlab"
 	"chaosctl/cluster/system"
@@ -20,6 +21,7 @@ func registry() runner.Registry {
 			Guarantees: history.Guarantees{Durable: true, Convergent: true, CatchesUp: true, Bounded: true, MergesFields: true},
 		},
 		Capabilities: []system.Capability{system.RejoinsAfterDataLoss, system.DelayableMessages, system.SeparateRequests, system.HTTPBetweenNodes},
+		Open:         func(system.Options) cluster.Server { return uncalledSystem{} },
 	}
 	r := runner.Registry{Faults: faults.Builtin(), Systems: []system.Kind{store}, Checkers: check.All(), Labs: []lab.Kind{sandboxlab.Kind()}}
 	for _, w := range workload.All() {
@@ -27,3 +29,6 @@ func registry() runner.Registry {
 	}
 	return r
 }
+
+// uncalledSystem lets a plan create the workloads of rows, which look only at its type.
+type uncalledSystem struct{ cluster.System }
