@@ -10,11 +10,11 @@ TAGS :=
 TEST_FLAGS = -vet=off $(BUILD_FLAGS) -tags '$(TAGS)' -timeout 90m
 
 # Go skips a package whose tests have passed with the same code, files and variables. It does not see what a child process reads, such
-# as a script. So -exec, which is a part of Go's key, gets a hash of all files but Go's, the manual's and those of testscript, which a
-# test reads itself. Tests that build programs or read the repository with tools are never skipped: they have a build tag, or the mark
-# "//ci:cache never".
+# as a script. So -skip, which is a part of Go's key, gets a pattern that matches no test: a hash of all files but Go's, the manual's and
+# those of testscript, which a test reads itself. Tests that build programs or read the repository with tools are never skipped: they have
+# a build tag, or the mark "//ci:cache never".
 OTHER_INPUTS = $(shell git ls-files -z --cached --others --exclude-standard -- ':!*.go' ':!*.md' ':!*.txtar' | xargs -0 sha256sum 2>/dev/null | sha256sum | cut -c-16)
-cached       = -exec "env INPUTS=$(OTHER_INPUTS) $(1)"
+CACHED       = -skip inputs-$(OTHER_INPUTS)
 UNCACHED    := -count 1
 
 # gcc is for the race detector. It ignores the code of SQLite, which was translated from C and would take six times as long. By
@@ -64,7 +64,7 @@ test: deps ## run the unit tests, and a short set on real processes
 # Tests often wait for a server, so two more than there are cores keep the machine busy.
 .PHONY: test-unit
 test-unit: deps build $(GOTESTSUM) ## run only the unit tests and the Example functions
-	@CGO_ENABLED=0 $(call go_test,pkgname) $(call cached) -p $$(($(CORES) + 2)) -parallel 2 $$($(call tested_packages_but,//ci:cache never))
+	@CGO_ENABLED=0 $(call go_test,pkgname) $(CACHED) -p $$(($(CORES) + 2)) -parallel 2 $$($(call tested_packages_but,//ci:cache never))
 
 .PHONY: test-structure
 test-structure: deps $(GOTESTSUM)
@@ -82,7 +82,7 @@ test-examples: deps $(GOTESTSUM) ## test the module in examples/
 
 .PHONY: test-race-core
 test-race-core: deps build $(GOTESTSUM) ## test the packages that run cycles with the race detector
-	@CGO_ENABLED=1 $(call go_test,pkgname) $(RACE) $(call cached,$(RACE_EXEC)) -p $$(($(CORES) + 1)) -parallel 2 $(call packages_with,//ci:race always)
+	@CGO_ENABLED=1 $(call go_test,pkgname) $(UNCACHED) $(RACE) -exec $(RACE_EXEC) -p $$(($(CORES) + 1)) -parallel 2 $(call packages_with,//ci:race always)
 
 # test/suites/e2e begins with tests that run one at a time, which leaves room for a second package.
 .PHONY: test-e2e
