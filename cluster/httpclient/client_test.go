@@ -152,9 +152,9 @@ func TestEndlessAnswer(t *testing.T) {
 	}
 }
 
-// TestLargeAnswers reads more of them at once than the client has room for.
+// TestLargeAnswers reads more of them at once than the client has room for. It runs alone: with the race detector on a busy machine, it
+// would hold up the other tests for longer than they wait for a connection.
 func TestLargeAnswers(t *testing.T) {
-	t.Parallel()
 	text := strings.Repeat("0123456", 5<<20/7)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, text) }))
 	defer server.Close()
