@@ -184,7 +184,8 @@ func TestRefusedServerExcusesNoLoss(t *testing.T) {
 	description = strings.Replace(description, "python3 app.py", `sh -c 'rm -f {{.Dir}}/*; exec python3 {{.Folder}}/app.py'`, 1)
 	c.writeText(t, "app.yaml", strings.Replace(description, "durable: false", "durable: true", 1))
 	const flags = "--fault kill --cycles 1 --set orders= --set on_refusal=ignore --set provider=127.0.0.1:9"
-	wantPrinted(t, c.campaign(1, flags), "127.0.0.1:9")
+	// The notes give way to a long failure on the one screen of the default output.
+	wantPrinted(t, c.campaign(1, flags+" --verbose"), "127.0.0.1:9")
 
 	// The control must not find the file that keeps the killed node from starting.
 	c.writeText(t, "app.yaml", strings.Replace(description, "rm -f {{.Dir}}/*;", "mkdir lock &&", 1))
