@@ -72,6 +72,15 @@ func (a auditor) EvaluateWithout(ctx context.Context, n cluster.NodeConfig, name
 	return a.evaluateLists(ctx, n, i, before)
 }
 
+// EvaluateBetween is EvaluateWithout, but an invariant with each also leaves out the operations that began after a time.
+func (a auditor) EvaluateBetween(ctx context.Context, n cluster.NodeConfig, name string, since, until time.Time) history.Evaluation {
+	i := a.requests.invariants[name]
+	if i.each != "" {
+		return a.readBackBetween(ctx, n, i, since, until)
+	}
+	return a.evaluateLists(ctx, n, i, since)
+}
+
 // evaluateLists evaluates an invariant without each. The operations that began before a time do not count as acknowledged.
 func (a auditor) evaluateLists(ctx context.Context, n cluster.NodeConfig, i invariantRequest, since time.Time) history.Evaluation {
 	e, _ := a.evaluateCall(ctx, i, a.callWithLists(n, since))

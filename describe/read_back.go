@@ -29,10 +29,14 @@ const maxErrorTime = 8 * time.Second
 // readBack evaluates an invariant with each. It sends one request for each acknowledged operation that no other one has undone.
 // With a time, it only looks for a later operation that fails. It begins with the newest, which a worker does last.
 func (a auditor) readBack(ctx context.Context, n cluster.NodeConfig, i invariantRequest, since time.Time) history.Evaluation {
+	return a.readBackBetween(ctx, n, i, since, time.Now())
+}
+
+func (a auditor) readBackBetween(ctx context.Context, n cluster.NodeConfig, i invariantRequest, since, until time.Time) history.Evaluation {
 	entries, mayLack, doubt := a.expected(i)
 	isPartial := !since.IsZero()
 	if isPartial {
-		entries = slices.DeleteFunc(entries, func(e ledgerEntry) bool { return e.began.Before(since) })
+		entries = slices.DeleteFunc(entries, func(e ledgerEntry) bool { return e.began.Before(since) || e.began.After(until) })
 		slices.Reverse(entries)
 	}
 	var broken, errorTime atomic.Int64

@@ -16,11 +16,17 @@ import (
 var _ sqlstate.Provider = (*adapter)(nil)
 
 // SQLServers implements sqlstate.Provider. It leaves out a role with replicas, whose nodes may differ at any moment.
-func (p suiteProvider) SQLServers(nodes []cluster.NodeConfig) (servers []sqlstate.Server) {
+func (p suiteProvider) SQLServers(nodes []cluster.NodeConfig) []sqlstate.Server {
+	hasReplicas := func(s sqlstate.Server) bool { return len(p.topology.roles.Members(s.Role)) > 1 }
+	return slices.DeleteFunc(p.AllSQLServers(nodes), hasReplicas)
+}
+
+// AllSQLServers includes the nodes of roles with replicas.
+func (p suiteProvider) AllSQLServers(nodes []cluster.NodeConfig) (servers []sqlstate.Server) {
 	t := p.topology
 	for i, n := range nodes {
 		section, _ := t.node(i)
-		if own := t.roles.Of(i); own.External || len(t.roles.Members(own.Name)) > 1 {
+		if t.roles.Of(i).External {
 			continue
 		}
 		v := p.variables(n)

@@ -73,6 +73,8 @@ func NewDatabaseDifference(h *history.History, e history.Effect) DatabaseDiffere
 		}
 	case history.Duplicated:
 		d.Tables = e.Places(history.PartRepeated)
+	case history.Incorrect:
+		d.Tables = e.Places(history.PartWrong)
 	case history.Contested:
 		d.Tables = e.Places(history.PartContested)
 	case history.Incomplete:
@@ -111,6 +113,8 @@ func (d DatabaseDifference) String() string {
 		return text + ": too much in " + tables
 	case d.Kind == history.Duplicated:
 		return text + ": the same value twice in " + tables
+	case d.Kind == history.Incorrect:
+		return text + ": another value than usual in " + tables
 	case d.Kind == history.Contested:
 		return text + ": one of them is refused if they run one after the other; they have changed " + tables
 	case d.Kind == history.HalfDone && d.isOfRace():

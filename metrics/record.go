@@ -90,6 +90,8 @@ type Record struct {
 	// Suite is set if the cycle has run a test suite with faults at its calls.
 	Suite *history.Suite `json:"suite,omitempty"`
 
+	// Sweep is as in history.History.
+	Sweep *history.Sweep `json:"sweep,omitempty"`
 	// Database is set if the cycle has compared the changes of operations with undisturbed ones.
 	Database *DatabaseComparison `json:"database,omitempty"`
 	Races    *RaceSummary        `json:"races,omitempty"`
@@ -223,6 +225,7 @@ func NewRecordWithoutHistograms(info history.CycleInfo, h *history.History, verd
 	r.UnexpectedResponses = unexpectedResponses(h)
 	r.Database = databaseComparisonOf(h, info.Cycle)
 	r.Races = racesOf(h)
+	r.Sweep = h.Sweep
 	if h.HasRows() {
 		r.measureRows(x)
 	} else {

@@ -83,7 +83,7 @@ func (c *searchCounter) add(r Record) {
 	c.hasSearched = c.hasSearched || r.Purpose == ""
 	c.starts = append(c.starts, r.StartedAt)
 	c.suiteRuns += countIf(r.Suite != nil)
-	c.clusters += countIf(len(r.PrecededBy) == 0)
+	c.clusters += countIf(len(r.PrecededBy) == 0 && (r.Sweep == nil || r.Sweep.TryOf == 0))
 	c.tested += countIf(!r.isIdle() && !r.Control)
 	c.targets.add(r)
 	if r.Profile != nil {

@@ -3,6 +3,7 @@ package metrics
 import (
 	"slices"
 
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/failure"
 	"chaosctl/metrics/internal/model"
 )
@@ -155,6 +156,9 @@ func (all *symptoms) add(s Symptom) {
 func (all *symptoms) addUnder(s Symptom, explains func(Symptom) bool) Signature {
 	if cause := all.find(explains); cause != nil && cause.Signature != s.Signature {
 		cause.absorb(s)
+		if s.Checker == AllOrNothingCheck { // A sweep does not see each invariant that its damage breaks, but a replay does.
+			cause.Absorbed = each.AppendNew(cause.Absorbed, s.Signature)
+		}
 		return cause.Signature
 	}
 	all.add(s)

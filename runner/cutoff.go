@@ -21,10 +21,18 @@ func (s Shard) withCutoff(ctx context.Context) (context.Context, context.CancelF
 	ctx, cancel := context.WithCancel(ctx) // cycles would take an exceeded deadline for a timeout of the service
 	isOwn := s.Purpose == "" || s.Purpose == metrics.ForRegression
 	if s.Campaign.isSearch() && isOwn && !s.Until.IsZero() {
-		timer := time.AfterFunc(time.Until(s.Until)+cycle.Margin, cancel)
+		timer := time.AfterFunc(time.Until(s.Until)+s.margin(), cancel)
 		context.AfterFunc(ctx, func() { timer.Stop() })
 	}
 	return ctx, cancel
+}
+
+// margin is whole for the tries without which there is no verdict. A sweep ends in time by itself, and then only reads its data back.
+func (s Shard) margin() time.Duration {
+	if s.SeedLoss || s.Purpose != "" || s.Sweep != nil || s.Campaign.Search.Calls != "" {
+		return cycle.Margin
+	}
+	return cycle.MarginOf(s.plan.Service.Roles, s.Campaign.MaxRecovery)
 }
 
 // lastStart returns the time after which neither a cycle nor a further round of the search begins. Silent faults need more time,
@@ -35,7 +43,7 @@ func (s Shard) lastStart(number int) time.Time {
 	}
 	reserve := s.Reserves[number]
 	if allowance := s.scheduleOf(number).Allowance; allowance > 0 && s.Campaign.isSearch() && s.Purpose == "" {
-		reserve = max(reserve, cycle.Reserve(s.Campaign.MaxRecovery+allowance))
+		reserve = max(reserve, cycle.Reserve(s.Campaign.MaxRecovery+allowance, s.margin()))
 	}
 	return s.Until.Add(-reserve)
 }

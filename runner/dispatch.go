@@ -93,6 +93,10 @@ func (r *run) begunWork() source {
 // fill launches as many tries as run in any case. It first passes on the late results of a pool.
 func (r *run) fill(ctx context.Context) error {
 	capacity := r.plan.Parallel
+	hasOwnCluster := r.plan.isSearch() && r.plan.Search.Elastic && r.plan.Search.Calls == ""
+	if hasOwnCluster && r.campaign.isSweeping() { // The tests of the guarantees must not wait for its end.
+		capacity = max(capacity, 2)
+	}
 	if r.pool != nil {
 		if err := r.handleLate(); err != nil {
 			return err
@@ -184,13 +188,6 @@ func (r *run) receive(ctx context.Context, d delivery) error {
 			return r.options.Handle(e)
 		}
 		return nil
-	case d.Type == event.RoundStalled && d.from.search != nil:
-		d.from.hasHandedOver = true
-		d.from.search.takeOver(d.Event, d.from.Last)
-		return nil
-	case d.Type == event.RoundLeftOpen && d.from.search != nil:
-		d.from.search.leaveOpen(d.Event)
-		return nil
 	case d.from.trial == nil:
 		return r.handle(d.Event)
 	case d.Type == event.ShardStopped && d.StopReason.Code == event.HealUnproven:
@@ -207,7 +204,7 @@ func (r *run) replace(ctx context.Context, ended *try, next int) error {
 	r.running--
 	ended.hasEnded = true
 	switch {
-	case ended.IsShared, ended.hasHandedOver: // its source plans the rest again
+	case ended.IsShared: // its source plans the rest again
 	case ended.trial != nil:
 		ended.trial.running--
 	case ended.search != nil && r.results.hasFailed[cycleID{cycle: next - 1}]:

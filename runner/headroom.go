@@ -40,6 +40,8 @@ type headroom struct {
 	awaitsStarts bool
 	hasStarted   map[*try]bool // the running tries whose cluster is ready
 
+	isSweeping bool
+
 	awaitsControl bool // the verdict needs the control for losses, so that may exceed the most clusters
 }
 
@@ -59,6 +61,9 @@ func (h *headroom) observe(d delivery, running int) {
 		if !d.hasEnded && h.awaitsStarts && d.from.isSolo(d.Cycle) {
 			h.solo[d.from] = true
 		}
+	}
+	if d.from != nil && d.from.Sweep != nil {
+		h.isSweeping = !d.hasEnded
 	}
 	switch {
 	case d.hasEnded, d.Type == event.StageStarted && d.Stage == "start":
@@ -112,6 +117,9 @@ func (h *headroom) hasRoom(running, processors int) bool {
 		return false
 	}
 	most := min(cmp.Or(h.perCore, maxClustersPerCore)*processors+len(h.solo), maxClustersPerCore*processors)
+	if h.isSweeping { // A sweep sends one request at a time, so each wait for a processor delays all its tries.
+		most = min(most, processors)
+	}
 	if h.awaitsControl {
 		most++
 	}

@@ -47,7 +47,9 @@ func (l launch) relay(ctx context.Context, launcher Launcher) (next int, err err
 				l.batch.warmedUp.Store(true)
 			}
 		case event.CycleFinished:
-			next = max(next, e.Cycle+1)
+			if e.Cycle <= l.Last { // The failed tries of a sweep have later numbers.
+				next = max(next, e.Cycle+1)
+			}
 		case event.ShardStopped:
 			if e.StopReason.Code == event.NotReady && l.batch.warmedUp.Load() {
 				continue // other clusters work: this was one bad cycle

@@ -208,14 +208,7 @@ func (s Shard) run(ctx context.Context, parent *child.Parent, r *cycle.Runner, r
 		r.Emit(event.Event{Type: event.SeededLossChecked, SeededLoss: &loss})
 		return
 	}
-	// A stalled cycle has handed the later ones back to the search. One that has left damage open must not pass its cluster on.
-	var isLastCycle atomic.Bool
-	emit := r.Emit
-	r.Emit = func(e event.Event) {
-		isLastCycle.CompareAndSwap(false, e.Type == event.RoundStalled || e.Type == event.RoundLeftOpen)
-		emit(e)
-	}
-	r.Continues = func(number int) bool { return !isLastCycle.Load() && s.continues(number) }
+	r.Continues = s.continues
 	for number := s.First; r.HasCluster() || ctx.Err() == nil && (number == s.First || r.Continues(number-1)); number++ {
 		r.Try = s.tryOf(number)
 		var result cycle.Result

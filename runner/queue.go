@@ -15,8 +15,7 @@ type try struct {
 	Shard
 	trial *Trial // gets the results in place of the campaign; nil for cycles of the campaign
 
-	hasHandedOver bool // its later cycles have returned to the search
-	hasEnded      bool
+	hasEnded bool
 }
 
 // source decides which tries run next. Sources compose, as in pkg/fuzzer/queue of syzkaller. One goroutine uses all of them.

@@ -1,14 +1,13 @@
 package runner
 
 import (
-	"encoding/json"
 	"time"
 
 	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/profile"
-	"chaosctl/runner/event"
+	"chaosctl/runner/cycle"
 	"chaosctl/runner/search"
 )
 
@@ -23,6 +22,7 @@ type searchSource struct {
 	calls          *search.CallSweep // nil unless it sweeps a suite
 	hasOnlyDrivers bool
 
+	sweep      *search.Sweep
 	generator  *search.Generator
 	isStored   map[int]bool // the later cycles that an earlier run of the campaign has finished
 	open       map[int]openCycle
@@ -30,8 +30,7 @@ type searchSource struct {
 	number     int  // of the next generated cycle; 0 before the first
 	owesSequel bool // so the next numbers are reserved
 
-	baselines       json.RawMessage // of the survey
-	testsDurability bool            // one of the cycles so far does
+	testsDurability bool // one of the cycles so far does
 }
 
 // openCycle has no record yet.
@@ -58,6 +57,7 @@ func newSearchSource(p *Plan, numbers *numbering, limit *timeLimit, isLocal bool
 			Kinds: p.Registry.Faults, Offers: p.Schedules,
 		}),
 	}
+	s.sweep = s.generator.Sweep()
 	if settings.Calls != "" && settings.Replayed == nil {
 		s.calls = s.generator.Calls()
 	}
@@ -66,6 +66,9 @@ func newSearchSource(p *Plan, numbers *numbering, limit *timeLimit, isLocal bool
 
 func (s *searchSource) next() *try {
 	if t := s.nextOfCalls(); t != nil || s.hasOnlyCalls() || s.calls != nil && s.calls.IsRecording() {
+		return t
+	}
+	if t := s.nextOfSweep(); t != nil {
 		return t
 	}
 	// Other clusters would fill the host before the first profile has added its targets.
@@ -97,20 +100,28 @@ func (s *searchSource) next() *try {
 	return &try{Shard: shard}
 }
 
+// nextOfSweep returns a cycle that chooses its own rounds, or nil. The numbers after its own are for the tries that fail in it.
+func (s *searchSource) nextOfSweep() *try {
+	free := s.findFreeNumbers()
+	if s.limit.isOver() || s.owesSequel || free == 0 {
+		return nil
+	}
+	hasOwnCluster := s.isElastic || s.plan.Parallel > 1 || !s.isLocal
+	c, order, ok := s.sweep.Next(s.number, time.Until(s.limit.deadline), hasOwnCluster)
+	if !ok {
+		return nil
+	}
+	shard := s.shardOf([]string{c.Schedule})
+	shard.Limits = map[int]time.Duration{shard.First: c.Limit}
+	shard.Sweep = &cycle.Sweep{Order: order}
+	for ; s.takesBack() && s.number < shard.First+free; s.number++ {
+		shard.Sweep.Numbers = append(shard.Sweep.Numbers, s.number)
+	}
+	return &try{Shard: shard}
+}
+
 // takesBack reports whether the numbers of cycles may stay unused.
 func (s *searchSource) takesBack() bool { return s.isLocal && s.plan.Cycles == MaxCycles }
-
-// takeOver takes back all that follows a stalled round on its cluster.
-func (s *searchSource) takeOver(e event.Event, last int) {
-	c := s.open[e.Cycle]
-	c.Cycle = s.generator.Stall(c.Cycle, e.Cycle, e.FaultWindow.ID, e.Damage)
-	s.open[e.Cycle] = c
-	s.takeBack(e.Cycle+1, last)
-}
-
-func (s *searchSource) leaveOpen(e event.Event) {
-	s.open[e.Cycle].LeaveOpen(e.Cycle, e.FaultWindow.ID, e.Damage)
-}
 
 // takeBack lets the generator choose again after a failure. The rest of a failed chain then comes before the cycles that were queued
 // behind it.
@@ -122,16 +133,14 @@ func (s *searchSource) takeBack(first, last int) {
 }
 
 func (s *searchSource) isSweeping() bool {
-	isSweeping := s.generator.IsSweeping() || s.calls != nil && s.calls.IsSweeping()
+	isSweeping := s.sweep.IsSweeping() || s.calls != nil && s.calls.IsSweeping()
 	return isSweeping && !s.limit.isOver() && s.number < s.plan.First+s.plan.Cycles
 }
 
 // begin gives some cycles their numbers, and awaits their records.
 func (s *searchSource) begin(first int, cycles []search.Cycle) generatedCycles {
-	numbered := generatedCycles{Generated: map[int]string{}, Baselines: s.baselines}
+	numbered := generatedCycles{Generated: map[int]string{}}
 	numbered.Limits = map[int]time.Duration{}
-	numbered.StallTimes = map[int]time.Duration{}
-	numbered.LeftOpen = map[int][]metrics.Signature{}
 	numbered.Reserves = map[int]time.Duration{}
 	for i, c := range cycles {
 		number := first + i
@@ -139,12 +148,6 @@ func (s *searchSource) begin(first int, cycles []search.Cycle) generatedCycles {
 		s.open[number] = openCycle{c, s.plan.parseGenerated(c.Schedule).String()}
 		if c.Limit > 0 {
 			numbered.Limits[number] = c.Limit
-		}
-		if len(c.LeftOpen) > 0 && s.takesBack() {
-			numbered.LeftOpen[number] = c.LeftOpen
-		}
-		if c.StallTime > 0 && s.isElastic && s.takesBack() {
-			numbered.StallTimes[number] = c.StallTime
 		}
 		if s.testsDurability && s.limit.reserved > 0 { // without that test, the control would be of no use
 			numbered.Reserves[number] = s.limit.reserved
@@ -210,12 +213,11 @@ func (s *searchSource) add(r *metrics.Record) {
 	if s.calls != nil && s.calls.Learn(r) {
 		return
 	}
-	if r.Profile != nil && r.Profile.Survey != nil && r.Profile.Survey.Baselines != nil {
-		s.baselines = r.Profile.Survey.Baselines
-		r.Profile.Survey.Baselines = nil
-	}
 	if r.Cycle >= s.number {
 		s.isStored[r.Cycle] = true
+	}
+	if s.sweep.Learn(*r) {
+		return
 	}
 	if r.Suite != nil { // a resumed campaign begins its sweep of calls again, because no recording is stored
 		return

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"chaosctl/cluster/process/child"
-	"chaosctl/metrics"
 	"chaosctl/runner/cycle"
 )
 
@@ -20,14 +19,12 @@ type generatedCycles struct {
 	Surveyed  []int          `json:"surveyed,omitempty"` // those that record a survey
 	// Limits are the times after which the load of a cycle begins no further round.
 	Limits map[int]time.Duration `json:"limits,omitempty"`
-	// StallTimes are those of cycle.Try.
-	StallTimes map[int]time.Duration `json:"stall_times,omitempty"`
 	// Reserves are the times before Shard.Until that cycles leave to the control for losses, or regression tests to their campaign.
 	Reserves map[int]time.Duration `json:"reserves,omitempty"`
-	// Baselines spare each cluster the undisturbed runs of the survey.
+	// Sweep lets the only cycle of the shard choose its own rounds.
+	Sweep *cycle.Sweep `json:"sweep,omitempty"`
+	// Baselines spare each cluster the recordings of a suite.
 	Baselines json.RawMessage `json:"baselines,omitempty"`
-	// LeftOpen is that of cycle.Try.
-	LeftOpen map[int][]metrics.Signature `json:"left_open,omitempty"`
 }
 
 // sequel lets a shard go on with cycles that depend on the record of its first one. So the cluster of a survey gets the first faults,

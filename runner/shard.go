@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/faults/fault"
 	"chaosctl/internal/files/filetree"
 	"chaosctl/internal/files/private"
 	"chaosctl/internal/linux/subid"
@@ -134,9 +135,14 @@ func (s Shard) tryOf(number int) cycle.Try {
 		t.Deadline = s.lastStart(number)
 	}
 	t.LoadLimit = s.Limits[number]
-	t.StallTime = s.StallTimes[number]
 	t.Baselines = s.Baselines
-	t.LeftOpen = s.LeftOpen[number]
+	if s.Sweep != nil {
+		t.Sweep = s.Sweep
+		t.Policy.SkipsDrivers = true
+		for i, o := range t.Sweep.Outcomes {
+			t.Sweep.Outcomes[i].Fault, _ = fault.Parse(s.plan.Registry.Faults, o.Text) // The search has parsed it.
+		}
+	}
 	t.Later = s.schedulesAfter(number)
 	return t
 }
@@ -173,7 +179,7 @@ func (s Shard) isSolo(number int) bool {
 		return false
 	}
 	rounds := s.scheduleOf(number).Rounds
-	return len(rounds) > 0 && rounds[0].Operation() != ""
+	return s.Sweep != nil || len(rounds) > 0 && rounds[0].Operation() != ""
 }
 
 func (p *Plan) parseGenerated(text string) schedule.Schedule {

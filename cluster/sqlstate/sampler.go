@@ -190,6 +190,14 @@ func (s *Sampler) readOnce(ctx context.Context) error {
 			return err
 		}
 	}
+	// An idle connection would keep the application from copying or dropping a database. The first one of a server may get tables later.
+	s.databases = slices.DeleteFunc(s.databases, func(d *sampledDatabase) bool {
+		isUnused := len(d.tables) == 0 && d.database != ""
+		if isUnused {
+			d.close()
+		}
+		return isUnused
+	})
 	return nil
 }
 
@@ -257,12 +265,9 @@ func (s *Sampler) listTables(ctx context.Context) error {
 func (s *Sampler) track(object Object, name string, table *Table) *trackedTable {
 	t := &trackedTable{object: object, name: object, shape: table}
 	t.name.Table = name
-	if t.object.Matches(s.Except) || t.name.Matches(s.Except) || slices.Contains(s.large, t.name) {
+	if table.leaveOut(object, name, s.Except) || slices.Contains(s.large, t.name) {
 		return nil
 	}
-	table.Columns = slices.DeleteFunc(table.Columns, func(c Column) bool {
-		return !c.IsKey && (t.object.column(c.Name).Matches(s.Except) || t.name.column(c.Name).Matches(s.Except))
-	})
 	if slices.Contains(s.Catalog.Unlogged, t.name) {
 		t.mode = unlogged
 	}

@@ -22,6 +22,7 @@ func (s *sweepProgress) advance(e event.Event) {
 	}
 	s.begun[[2]string{e.Message, e.FaultWindow.Fault}] = true
 	s.last = &e
+	s.planned = max(s.planned, e.Planned)
 }
 
 func (s *sweepProgress) add(r metrics.Record) {

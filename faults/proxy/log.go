@@ -38,7 +38,13 @@ type Logged struct {
 
 	Statement string // as in protocol.Request
 	TraceID   string
-	isSQL     bool
+	// IsInTransaction is set for a statement of SQL that commits nothing.
+	IsInTransaction bool
+
+	// IsHandshake is set if it only sets its connection up. Nothing but its name and its time are logged, because it has credentials.
+	IsHandshake bool
+
+	isSQL bool
 }
 
 func (c *conn) newLogged(q *request) *Logged {
@@ -67,9 +73,14 @@ func (p *Proxy) BeginLog() {
 }
 
 // EndLog returns the requests since BeginLog in the order of their arrival, with names that may be stored.
-func (p *Proxy) EndLog() []Logged { return p.LogSince(time.Time{}) }
+func (p *Proxy) EndLog() []Logged { return WithoutHandshakes(p.LogSince(time.Time{})) }
 
-// LogSince is EndLog without the requests before a time.
+// WithoutHandshakes changes its argument.
+func WithoutHandshakes(all []Logged) []Logged {
+	return slices.DeleteFunc(all, func(l Logged) bool { return l.IsHandshake })
+}
+
+// LogSince is EndLog from some time on, with the handshakes.
 func (p *Proxy) LogSince(since time.Time) (all []Logged) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -108,7 +119,11 @@ func (c *conn) logRequests(next chunk) {
 		until := min(max(from, m.position), len(next.data))
 		c.addPart(next.data[from:until])
 		from = until
-		if !m.IsHandshake {
+		if m.IsHandshake {
+			c.proxy.addToLog(&Logged{
+				Link: c.link, Name: m.Name, IsHandshake: true, IsRead: true, Sent: m.arrived, Ended: m.arrived, Response: history.ResponseOK,
+			})
+		} else {
 			c.logRequest(m.request)
 		}
 	}
@@ -118,6 +133,7 @@ func (c *conn) logRequests(next chunk) {
 func (c *conn) logRequest(q *request) {
 	l := c.newLogged(q)
 	l.IsRead = q.IsRead
+	l.IsInTransaction = l.isSQL && !q.MayCommit
 	if c.lastChange != nil && strings.Contains(q.Name, " after ") { // a commit is named after the last write
 		l.Keys = c.lastChange.Keys
 	}

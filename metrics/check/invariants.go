@@ -55,6 +55,9 @@ func invariant(m *model.Model, v history.Invariant) metrics.Finding {
 	if broken != nil {
 		return violation(m, v, broken, held)
 	}
+	if v.IsSetAside {
+		return NotTested("it was broken by damage that the sweep reports by itself, or by a retry that only chaosctl has sent")
+	}
 	if v.WaivedFor != nil {
 		return NotTested("the two steps of a race break it even one after the other")
 	}

@@ -25,7 +25,12 @@ type Invariant struct {
 	Forgotten int `json:"forgotten,omitempty"`
 	// WaivedFor is a pair that breaks it even in a serial order. It has no evaluation from then on.
 	WaivedFor *Pair `json:"waived_for,omitempty"`
+	// IsSetAside is the same for damage that another cycle reports, and for a retry that the description does not have.
+	IsSetAside bool `json:"set_aside,omitempty"`
 }
+
+// IsWaived reports whether the cycle has stopped evaluating it.
+func (v Invariant) IsWaived() bool { return v.WaivedFor != nil || v.IsSetAside }
 
 // Missing describes the operations that an Invariant could not read back.
 type Missing struct {

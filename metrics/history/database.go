@@ -95,6 +95,7 @@ const (
 	PartDone    PartState = "done"
 	PartTwice   PartState = "twice"
 
+	PartWrong     PartState = "wrong"     // It has another value than usual, and no lower one.
 	PartRepeated  PartState = "repeated"  // a race has stored a value twice where a serial order stores different ones
 	PartContested PartState = "contested" // it was changed by two steps that were both acknowledged, although each serial order refuses one
 )
@@ -123,6 +124,7 @@ const (
 	HalfDone   EffectKind = "half done"
 	Excessive  EffectKind = "stored with a surplus"
 	Duplicated EffectKind = "stored with a duplicate value"
+	Incorrect  EffectKind = "stored with a wrong value"
 	Contested  EffectKind = "acknowledged despite a conflict"
 )
 
@@ -144,6 +146,8 @@ func (e Effect) Kind() EffectKind {
 		return Incomplete
 	case isShort && len(e.Places(PartDone, PartBegun)) > 0:
 		return HalfDone
+	case len(e.Places(PartWrong)) > 0:
+		return Incorrect
 	}
 	return ""
 }
@@ -174,4 +178,12 @@ func (e Effect) Places(states ...PartState) (places []Place) {
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(places), func(p Place) bool { return p.Column != "" && slices.Contains(places, Place{Table: p.Table}) })
+}
+
+// Sweep says how far a sweep has got.
+type Sweep struct {
+	// Left counts the rounds that it has planned and not run.
+	Left int `json:"left"`
+	// TryOf is set if the history has only one failed try. It is the number of the cycle that has run it among many others.
+	TryOf int `json:"try_of,omitempty"`
 }

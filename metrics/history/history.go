@@ -242,6 +242,8 @@ type History struct {
 	Database *Database `json:"database,omitempty"`
 	// Providers is set if an external role has accepted changes of operations.
 	Providers *Providers `json:"providers,omitempty"`
+	// Sweep is set if the cycle has chosen its own rounds, or is one try of such a cycle.
+	Sweep *Sweep `json:"sweep,omitempty"`
 	// Suite is set by the workload Calls.
 	Suite *Suite `json:"suite,omitempty"`
 }

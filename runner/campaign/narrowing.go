@@ -12,6 +12,7 @@ import (
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/reports"
+	"chaosctl/runner/cycle"
 	"chaosctl/runner/reproducer"
 	"chaosctl/runner/tools/minimize"
 )
@@ -284,7 +285,7 @@ func (r *reducer) factsOf(signature metrics.Signature) *requestFacts {
 }
 
 // narrow stores the facts that trace a failure to a request. The verdict or the number of problems depends on them once a request is
-// known or guilty, so the trials then get the time that those for known failures have.
+// known or guilty, so the trials then get time after --for.
 func (j *reduction) narrow(record metrics.Record, s metrics.Symptom) error {
 	signature := s.Signature.WithAnyMessage()
 	facts := j.factsOf(signature)
@@ -296,8 +297,11 @@ func (j *reduction) narrow(record metrics.Record, s metrics.Symptom) error {
 	}
 	entries := j.entriesForRequests(s)
 	limit := min(j.causeBudget, causeLimit, time.Until(j.deadline))
-	if len(entries)+len(facts.guilty) > 0 {
+	switch {
+	case len(entries) > 0:
 		limit = min(causeLimit, time.Until(j.deadline)+knownGrace)
+	case len(facts.guilty) > 0:
+		limit = min(causeLimit, time.Until(j.deadline)+cycle.MarginOf(j.plan.Service.Roles, j.plan.MaxRecovery)-stopTime)
 	}
 	f, err := newFailure(j.plan, record, s)
 	if err != nil {

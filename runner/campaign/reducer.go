@@ -25,7 +25,8 @@ const (
 	failFastLimit = 15 * time.Second
 	// knownGrace lets the trials on which the verdict depends use the margin after --for, except the time to stop their nodes.
 	// The last cycles of a search end within that margin too, and need their trials as much as the first ones.
-	knownGrace = cycle.Margin - 5*time.Second
+	knownGrace = cycle.Margin - stopTime
+	stopTime   = 5 * time.Second
 )
 
 // reducer finds the cause of each new failure of a running campaign. In a search, it then minimizes the failure. Its jobs are

@@ -46,36 +46,9 @@ func (b *Bursts) SendAlone(ctx context.Context, name string, giveUp <-chan struc
 	})
 	b.addResult(op)
 	if isExpectedRefusal && !slices.Contains(b.config.Workload.Operations, name) {
-		b.ReplaceSoloClient()
+		b.soloClient = b.NewUser()
 	}
 	return op, true
-}
-
-// ReplaceSoloClient lets another user run the operations that run alone.
-func (b *Bursts) ReplaceSoloClient() {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.soloClient = b.takeClient()
-}
-
-// SendExtra is SendAlone beyond the planned operations. It also runs while those are held.
-func (b *Bursts) SendExtra(ctx context.Context, name string) history.Operation {
-	return b.sendExtra(ctx, b.beginner(name))
-}
-
-// SendAgain is SendExtra for Workload.BeginAgain.
-func (b *Bursts) SendAgain(ctx context.Context, earlier history.Operation, isRetry bool) history.Operation {
-	return b.sendExtra(ctx, func(c load.Call) load.Request { return b.config.Workload.BeginAgain(earlier, c, isRetry) })
-}
-
-func (b *Bursts) sendExtra(ctx context.Context, next func(load.Call) load.Request) history.Operation {
-	var call load.Call
-	var r request
-	b.locked(func() {
-		call = b.addCall(b.soloClient)
-		r = b.begin(call, next(call))
-	})
-	return b.send(load.WithClient(ctx, call.Client), r)
 }
 
 // beginner returns the function that begins an operation with a name. If Workload.Operations lacks the name, the workload chooses.

@@ -37,10 +37,10 @@ func TestBeginGetsOnlyPlannedOperations(t *testing.T) {
 		b, stop := startResting(t, l)
 		defer stop()
 		b.SendAlone(t.Context(), "*", nil)
-		b.SendExtra(t.Context(), "*")
+		b.SendAs(t.Context(), 0, "*", nil)
 		b.SendOne(t.Context(), "*")
 		b.SendTogether(t.Context(), 1, "*")
-		if !slices.Equal(begun, []int{0}) || !slices.Equal(probed, []int{12, 13, 14}) {
+		if !slices.Equal(begun, []int{0, 1}) || !slices.Equal(probed, []int{12, 13}) {
 			t.Errorf("with 12 planned operations, Begin got %v and Probe got %v", begun, probed)
 		}
 	})
@@ -50,10 +50,9 @@ func TestAPanicOfTheWorkloadLetsOtherClientsEnd(t *testing.T) {
 	t.Parallel()
 	for name, send := range map[string]func(context.Context, *Bursts){
 		"alone": func(ctx context.Context, b *Bursts) { b.SendAlone(ctx, "order", nil) },
-		"extra": func(ctx context.Context, b *Bursts) { b.SendExtra(ctx, "order") },
+		"extra": func(ctx context.Context, b *Bursts) { b.SendAs(ctx, 1, "order", nil) },
 		"one":   func(ctx context.Context, b *Bursts) { b.SendOne(ctx, "order") },
-		"again": func(ctx context.Context, b *Bursts) { b.SendAgain(ctx, history.Operation{}, true) },
-		"race":  func(ctx context.Context, b *Bursts) { b.NewPair().Send(ctx, "order", nil, true) },
+		"again": func(ctx context.Context, b *Bursts) { b.Retry(ctx, history.Operation{}) },
 		"probe": func(ctx context.Context, b *Bursts) { b.probe(ctx, 0, 0, nil) },
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -8,7 +8,6 @@ import (
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/profile"
 	"chaosctl/runner/clients"
-	"chaosctl/runner/race"
 )
 
 // progress says how a cycle goes on after a stage of load.
@@ -26,32 +25,35 @@ type chain struct {
 	work      *workChecker
 	guard     *restartGuard
 	survey    *surveyor
-	database  *databaseObserver
 	providers *providerObserver
-	stall     *stallWatch
 	requests  *requestLog
 
-	solo  soloRounds
-	began time.Time // when the first round began; the time of later waits for recovery counts too
+	restarter *restarter
+
+	// lastSolo is the operation of the last round. It is empty if all clients ran.
+	lastSolo string
+	// isSpent is set if the cluster should get no further cycle.
+	isSpent bool
+	began   time.Time // when the first round began; the time of later waits for recovery counts too
 }
 
 // run runs rounds until a node needs a restart, or the nodes must settle. Without bursts, it runs one.
 func (c *chain) run(ctx context.Context, from progress, part *clients.Part, probes *clients.Probes) (progress, error) {
 	if !c.plan.hasBursts() {
 		err := c.faults.runRound(ctx, from.next, roundLoad{part: part, probes: probes})
-		c.database.cluster.Disturb()
 		return progress{next: from.next + 1, skipsRecovery: c.plan.skipsRecoveryAfter(from.next)}, err
 	}
 	bursts, stop := clients.StartBursts(ctx, part, c.plan.Schedule.Burst)
 	defer stop()
-	c.database.open(bursts)
-	defer c.database.close()
 	earlierWindows := c.countWindows()
 	soloWindows := earlierWindows              // before the last round
 	if from.skipsRecovery && c.hasNodeDown() { // its restart has failed
 		return progress{next: from.next}, nil
 	}
 	switch {
+	case c.plan.Sweep != nil:
+		err := c.search(ctx, bursts)
+		return c.afterSweep(), err
 	case c.plan.Observes == profile.Operations:
 		c.survey.run(ctx, bursts)
 	case from.next == 0 && !c.isSolo(0):
@@ -63,9 +65,8 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 		c.began = time.Now()
 	}
 	for at := from; ; {
-		at.next = c.nextWorthwhile(at.next)
-		if at.next == len(c.plan.Schedule.Rounds) {
-			return progress{next: at.next}, nil
+		if at.next == len(c.plan.Schedule.Rounds) || c.plan.hasOverrun(c.began) {
+			return progress{next: len(c.plan.Schedule.Rounds)}, nil
 		}
 		if suspects := c.suspects(at); len(suspects) > 0 {
 			if !c.withinLimit(ctx, bursts.AwaitAck) { // the clients notice a recovery sooner than the liveness check
@@ -75,11 +76,9 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 				return progress{next: at.next}, nil
 			}
 		}
-		followsSolo := at.skipsRecovery && c.solo.last != ""
-		endWatch := c.stall.begin("")
+		followsSolo := at.skipsRecovery && c.lastSolo != ""
 		isServing := c.beginRound(ctx, bursts, at.next, earlierWindows)
-		isDamaged := followsSolo && isServing && !c.isUndamaged(ctx, bursts)
-		endWatch()
+		isDamaged := followsSolo && isServing && (!c.isUndamaged(ctx, bursts) || !c.providers.check(ctx))
 		if at.skipsRecovery && !isServing { // another restart could end the outage before the liveness check has proven it
 			return c.afterOutage(at), nil
 		}
@@ -93,54 +92,39 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 		if followsSolo {
 			c.clear(soloWindows)
 		}
-		if c.stall.hasHandedOver.Load() || c.plan.Policy.EndsEarly && c.audit.hasWaiver() {
-			return progress{next: len(c.plan.Schedule.Rounds)}, nil
+		last, err := c.runRounds(ctx, at.next, roundLoad{part: part, probes: probes, bursts: bursts})
+		if err == nil && c.isSpent {
+			return c.afterSweep(), nil
 		}
-		soloWindows = c.countWindows()
-		err := c.runRound(ctx, at.next, roundLoad{part: part, probes: probes, bursts: bursts})
-		c.solo.add(c.plan.Schedule.Rounds[at.next], c.lastFaultHadEffect())
-		if err == nil && c.database.endsCycle() {
-			return progress{next: len(c.plan.Schedule.Rounds)}, nil
-		}
-		hasBrokenWorker := err == nil && !c.meetHitWorker(ctx, bursts)
-		at = progress{next: at.next + 1, skipsRecovery: c.plan.skipsRecoveryAfter(at.next) && !c.mustSettle(earlierWindows) && !hasBrokenWorker}
+		soloWindows = max(0, c.countWindows()-len(c.plan.Schedule.Rounds[last].Faults))
+		c.lastSolo = c.plan.Schedule.Rounds[last].Operation()
+		at = progress{next: last + 1, skipsRecovery: c.plan.skipsRecoveryAfter(last) && !c.mustSettle(earlierWindows)}
 		if err != nil || !at.skipsRecovery || c.hasNodeDown() {
 			return at, err
 		}
 	}
 }
 
-func (c *chain) runRound(ctx context.Context, index int, load roundLoad) error {
-	round := c.plan.Schedule.Rounds[index]
-	c.rec.emitSweep(round)
-	if plan, isRace := race.PlanOf(round); isRace {
-		return c.runRace(ctx, load.bursts, index, plan)
+// runRounds runs a round, or all the tries of the sweep that begin with it. It returns the last one.
+func (c *chain) runRounds(ctx context.Context, first int, load roundLoad) (last int, err error) {
+	rounds := c.plan.Schedule.Rounds
+	if !isTry(rounds[first]) {
+		return first, c.faults.runRound(ctx, first, load)
 	}
-	return c.database.observe(ctx, round, func(ctx context.Context) error { return c.faults.runRound(ctx, index, load) })
+	for last = first; c.plan.skipsRecoveryAfter(last) && isTry(rounds[last+1]); {
+		last++
+	}
+	return last, c.runTries(ctx, load.bursts, first, last)
 }
 
-// nextWorthwhile returns the first round from a given one that the cycle has time for, or else the number of rounds.
-func (c *chain) nextWorthwhile(round int) int {
-	rounds := c.plan.Schedule.Rounds
-	if c.plan.hasOverrun(c.began) {
-		return len(rounds)
-	}
-	for c.plan.Policy.EndsEarly && round < len(rounds) && c.solo.wouldMiss(rounds[round]) {
-		round++
-	}
-	return round
+// afterSweep ends the rounds. Once an invariant is broken, further operations would get no time for their work, and so count as lost too.
+func (c *chain) afterSweep() progress {
+	return progress{next: len(c.plan.Schedule.Rounds), skipsRecovery: c.audit.hasViolation()}
 }
 
 func (c *chain) countWindows() (n int) {
 	c.rec.withHistory(func(h *history.History) { n = len(h.FaultWindows) })
 	return n
-}
-
-func (c *chain) lastFaultHadEffect() (had bool) {
-	c.rec.withHistory(func(h *history.History) {
-		had = len(h.FaultWindows) > 0 && h.FaultWindows[len(h.FaultWindows)-1].Effective
-	})
-	return had
 }
 
 // beginRound starts the load of a round. It reports whether the service has acknowledged a new change.

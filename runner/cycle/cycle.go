@@ -78,18 +78,13 @@ func newCycle(p *plan, d *deployment, past *pastCycles) *cycle {
 		scope: s, logs: c.logs, attached: c.attached, duty: duty, liveness: c.liveness, cleanup: c.cleanup,
 		guard: c.guard, prepared: d.faults, operator: diskOperator{scope: s},
 	}
-	stall := &stallWatch{plan: p, rec: rec}
-	database := &databaseObserver{
-		scope: s, load: c.load, audit: c.audit, work: c.work, requests: c.requests, stall: stall, isAttached: isAttached,
-		knowledge: &past.effects, cluster: &d.compared,
-	}
-	c.providers = &providerObserver{scope: s, load: c.load, audit: c.audit, requests: c.requests, database: database}
-	survey := &surveyor{plan: p, rec: rec, load: c.load, work: c.work, profile: c.profile, database: database}
-	c.chain = &chain{
-		scope: s, faults: c.faults, audit: c.audit, work: c.work, guard: c.guard, survey: survey, database: database, providers: c.providers,
-		stall: stall, requests: c.requests,
-	}
+	c.providers = &providerObserver{scope: s, load: c.load, audit: c.audit, requests: c.requests, liveness: c.liveness}
+	survey := &surveyor{plan: p, rec: rec, load: c.load, work: c.work, profile: c.profile}
 	c.restarter = &restarter{scope: s, observer: c.observer, cleanup: c.cleanup, past: past}
+	c.chain = &chain{
+		scope: s, faults: c.faults, audit: c.audit, work: c.work, guard: c.guard, survey: survey, providers: c.providers,
+		requests: c.requests, restarter: c.restarter,
+	}
 	c.settler = &settler{
 		scope: s, load: c.load, observer: c.observer, lasting: &c.faults.lasting, past: past,
 		liveness: c.liveness, lastPoll: map[pollKey]history.Observation{},

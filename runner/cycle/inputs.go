@@ -97,17 +97,15 @@ type Try struct {
 	Observes profile.Subject
 	// Fitting has the settings that a survey may change. If Series.Fit is nil, a cycle outside a search runs its own survey.
 	Fitting profile.Fitting
-	// Baselines are those of profile.Survey, if the campaign has them.
+	// Sweep lets the cycle choose its own rounds. It may be nil.
+	Sweep *Sweep
+	// Baselines are the recordings of a suite, if the campaign has them.
 	Baselines json.RawMessage
 
 	// Deadline is the time after which Policy.EndsEarly begins no further round; zero for none.
 	Deadline time.Time
 	// LoadLimit is the time after which a chain begins no further round; 0 for none. It needs a Deadline.
 	LoadLimit time.Duration
-	// StallTime is the wait after a round at which a chain hands its later rounds back; 0 for never. It needs a Deadline.
-	StallTime time.Duration
-	// LeftOpen has signatures of damage in the database. Other cycles judge that damage, so this one neither awaits nor records it.
-	LeftOpen []metrics.Signature
 
 	experiment *Experiment // adds its stages to those of the schedule; may be nil
 	suite      *suiteRun   // nil unless the workload is history.Calls

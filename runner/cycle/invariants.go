@@ -87,6 +87,19 @@ func (a *audit) begin(ctx context.Context) {
 		a.auditor.Forget()
 	}
 	a.startEach(ctx, appliesBeforeLoad, func(evaluate evaluateFunc) { evaluate() }).Wait()
+	a.watch(ctx)
+}
+
+// pauseWatchers ends the evaluations in the background, until resume is called.
+func (a *audit) pauseWatchers(ctx context.Context) (resume func()) {
+	if a.cancel == nil {
+		return func() {}
+	}
+	a.stop()
+	return func() { a.watch(ctx) }
+}
+
+func (a *audit) watch(ctx context.Context) {
 	watching, cancel := context.WithCancel(ctx)
 	a.cancel = cancel
 	a.watchers = a.startEach(watching, holdsAlways, func(evaluate evaluateFunc) {
@@ -295,7 +308,7 @@ func (a *audit) mustHoldAlways(name string) bool {
 func (a *audit) record(index int, e history.Evaluation) {
 	a.rec.withHistory(func(h *history.History) {
 		v := &h.Invariants[index]
-		if v.WaivedFor != nil {
+		if v.IsWaived() {
 			return
 		}
 		place := len(v.Evaluations)
@@ -350,6 +363,6 @@ func (a *audit) allowsReuse() bool {
 	}
 	return a.auditor.Remembered() < maxRemembered && !slices.ContainsFunc(a.rec.history.Invariants, func(v history.Invariant) bool {
 		broken, _ := v.Violation()
-		return broken != nil || v.WaivedFor != nil || len(v.Evaluations) == 0 || !v.Evaluations[len(v.Evaluations)-1].Holds
+		return broken != nil || v.IsWaived() || len(v.Evaluations) == 0 || !v.Evaluations[len(v.Evaluations)-1].Holds
 	})
 }

@@ -33,7 +33,7 @@ func TestASearchSitsOutALimitOnce(t *testing.T) {
 			breakService(f)
 			o := f.run()
 			o.want(metrics.Fail, checker)
-			if planned := cycle.Reserve(f.Settings.MaxRecovery) + cycle.Margin; o.duration() > planned {
+			if planned := cycle.Reserve(f.Settings.MaxRecovery, cycle.Margin) + cycle.Margin; o.duration() > planned {
 				t.Errorf("%s failed after %v, but the search plans %v: %v", checker, o.duration(), planned, o.h.Stages)
 			}
 		})

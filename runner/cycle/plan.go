@@ -12,6 +12,7 @@ import (
 	"chaosctl/metrics/check"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/clients"
+	"chaosctl/runner/sweep"
 )
 
 // plan is the input of one attempt of one cycle. It never changes, so all parts share it.
@@ -37,7 +38,7 @@ func (in *Inputs) NewHistory(number int) history.History {
 		h.Expectations.Writes = 0
 	}
 	h.Expectations.SetTraits(in.System.Traits())
-	h.Expectations.Control = in.Schedule.IsControl() || in.Policy.IsControl
+	h.Expectations.Control = in.Schedule.IsControl() && in.Sweep == nil || in.Policy.IsControl
 	h.Expectations.Generated = in.Policy.AllowsMissedFaults
 	h.RepeatsLoad = h.Expectations.HasProbes() && in.Settings.Guarantees.Bounded
 	h.Checkout = in.Checkout
@@ -102,6 +103,9 @@ func (p *plan) hasOverrun(began time.Time) bool {
 func (p *plan) operations() int {
 	if !p.hasOperations() {
 		return 0
+	}
+	if p.Sweep != nil {
+		return 2 * sweep.MaxRuns
 	}
 	s := p.Schedule
 	if p.hasBursts() {

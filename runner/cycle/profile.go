@@ -79,10 +79,12 @@ func (p *profileRecorder) causedIn(period profiler.Period) []profile.CausedReque
 	if p.profiler == nil {
 		return nil
 	}
-	return slices.DeleteFunc(p.profiler.Caused(period), func(r profile.CausedRequest) bool { return p.isSecret(r.Name) })
+	caused := p.profiler.Caused(period)
+	for i := range caused {
+		caused[i].Name = p.plan.Redactor.Pattern(caused[i].Name)
+	}
+	return caused
 }
-
-func (p *profileRecorder) isSecret(name string) bool { return p.plan.Redactor.Finds(name) }
 
 // limitCatchUp ends the profile soon after a restart, unless stop is called first. Later calls would belong to the load, and not to the
 // node's catching up.
@@ -111,8 +113,10 @@ func (p *profileRecorder) finish() {
 	if obstacle := profiler.Obstacle(p.plan.Place); obstacle != "" {
 		seen.Gaps = []string{obstacle}
 	}
-	seen.Steps = slices.DeleteFunc(seen.Steps, func(s profile.Step) bool { return p.isSecret(s.File) })
-	seen.Requests = slices.DeleteFunc(seen.Requests, func(r profile.Request) bool { return p.isSecret(r.Name) })
+	seen.Steps = slices.DeleteFunc(seen.Steps, func(s profile.Step) bool { return p.plan.Redactor.Finds(s.File) })
+	for i := range seen.Requests {
+		seen.Requests[i].Name = p.plan.Redactor.Pattern(seen.Requests[i].Name)
+	}
 	p.rec.withHistory(func(h *history.History) {
 		seen.RestartMS = fastestRestarts(h)
 		seen.WritesPerSecond = throughput(h)

@@ -18,7 +18,7 @@ type providerObserver struct {
 	load     *loadDriver
 	audit    *audit
 	requests *requestLog
-	database *databaseObserver
+	liveness *livenessChecker
 
 	observer *providers.Observer // nil if the cycle compares nothing
 }
@@ -65,7 +65,7 @@ func (p *providerObserver) observe(ctx context.Context, do func()) {
 		return
 	}
 	defer clients.Direct{Load: p.load.clients}.HoldProbes()()
-	p.database.alone(ctx, func() {
+	p.liveness.alone(ctx, func() {
 		do()
 		p.record(p.observer.Result())
 	})
@@ -97,7 +97,7 @@ func (p *providerObserver) TakeTranscripts() []proxy.Transcript {
 
 // Progress implements providers.Service.
 func (p *providerObserver) Progress() ([]history.Operation, []history.FaultWindow) {
-	return clients.Direct{Load: p.load.clients}.Ended(0), p.database.windows()
+	return clients.Direct{Load: p.load.clients}.Ended(0), p.rec.windows()
 }
 
 // Send implements providers.Service.

@@ -39,7 +39,10 @@ type recorder struct {
 	starvedRepeats int           // the earlier runs of the cycle that a busy host has spoiled
 	excusedUntil   atomic.Int64  // a time.Duration: see updateExcused
 	removed        removedData
-	outside        cluster.Refusals
+	// swept has the rounds that a sweep has chosen, and targets their names.
+	swept   []schedule.Round
+	targets profile.Targets
+	outside cluster.Refusals
 
 	stopReason *event.StopReason       // only the goroutine of the stages sets it; others call interrupt
 	interrupt  context.CancelCauseFunc // ends the stages
@@ -69,6 +72,11 @@ func (r *recorder) withHistory(use func(*history.History)) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	use(&r.history)
+}
+
+func (r *recorder) windows() (all []history.FaultWindow) {
+	r.withHistory(func(h *history.History) { all = slices.Clone(h.FaultWindows) })
+	return all
 }
 
 func (r *recorder) addObservations(readings ...history.Observation) {
@@ -169,10 +177,9 @@ func (r *recorder) emitFault(t event.Type, w history.FaultWindow) {
 }
 
 // emitSweep announces a round in which one operation runs alone.
-func (r *recorder) emitSweep(round schedule.Round) {
-	if operation := round.Operation(); operation != "" && len(round.Faults) > 0 {
-		r.emit(event.Event{Type: event.SweepAdvanced, Message: operation, FaultWindow: &history.FaultWindow{Fault: round.Faults[0].String()}})
-	}
+func (r *recorder) emitSweep(operation string, f fault.Fault, planned int) {
+	window := &history.FaultWindow{Fault: f.String()}
+	r.emit(event.Event{Type: event.SweepAdvanced, Message: operation, FaultWindow: window, Planned: planned})
 }
 
 // watchStalls records the stalls of the host until stop is called.
@@ -327,11 +334,12 @@ func (r *recorder) resultOf(j judgement) Result {
 		r.harnessFailed(fmt.Errorf("write the history: %w", err))
 	}
 	result.Record.Profile = r.profile
+	result.Record.Targets = r.targets
 	refusals := r.outside.Causes()
 	if j.verdict == metrics.Pass {
 		refusals = r.outside.Notes()
 	}
-	result.Record.Notes = append(result.Record.Notes, refusals...)
+	result.Record.Notes = append(result.Record.Notes, each.Map(refusals, r.plan.Redactor.Text)...)
 	result.History = encoded.Bytes()
 	return result
 }
@@ -352,6 +360,10 @@ func brokenChecker(findings []metrics.Finding) error {
 // info returns the part of the record that the history does not contain.
 func (r *recorder) info() history.CycleInfo {
 	info := r.plan.NewInfo(r.plan.number, r.plan.attempt, r.started)
+	if len(r.swept) > 0 {
+		info.Fault = r.swept[0].Faults[0].Name
+		info.FaultSpec = schedule.Schedule{Rounds: r.swept, Options: r.plan.Schedule.Options}.String()
+	}
 	info.Duration = r.elapsed() - r.controlTime
 	info.StarvedRepeats = r.starvedRepeats
 	info.Decisions = r.decisions

@@ -10,6 +10,7 @@ import (
 	"chaosctl/internal/network/silence"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/profiler"
+	"chaosctl/runner/race"
 	"chaosctl/runner/schedule"
 )
 
@@ -77,7 +78,9 @@ func (l *requestLog) findAwaited(ctx context.Context) {
 }
 
 // requests returns History.Requests.
-func (l *requestLog) requests() (all []history.Request) {
+func (l *requestLog) requests() []history.Request { return l.describe(l.logged) }
+
+func (l *requestLog) describe(logged []proxy.Logged) (all []history.Request) {
 	roles := l.plan.System.Roles
 	offset := func(at time.Time) time.Duration {
 		if at.IsZero() {
@@ -85,17 +88,42 @@ func (l *requestLog) requests() (all []history.Request) {
 		}
 		return max(0, at.Sub(l.rec.started))
 	}
-	for i, r := range l.logged {
-		from := roles.Of(r.From)
-		isBetweenReplicas := from.CanReplace(roles.Of(r.To))
-		if isBetweenReplicas || l.plan.Redactor.Finds(r.Name) {
+	for i, r := range logged {
+		if roles.Of(r.From).CanReplace(roles.Of(r.To)) {
 			continue
 		}
 		all = append(all, history.Request{
-			From: r.From, To: r.To, Name: r.Name, IsRead: r.IsRead, Keys: r.Keys, Took: r.Took,
+			From: r.From, To: r.To, Name: l.plan.Redactor.Pattern(r.Name), IsRead: r.IsRead, Keys: r.Keys, Took: r.Took,
 			Statement: l.plan.Redactor.Text(r.Statement), TraceID: l.plan.Redactor.Text(r.TraceID), Port: r.Port,
 			Sent: offset(r.Sent), Ended: offset(r.Ended), Response: r.Response, Outcome: string(r.Outcome), IsAwaited: l.isAwaited[i],
 		})
 	}
 	return all
+}
+
+// longestHold only bounds a mistake. A race releases its request as soon as the second step has ended or is blocked.
+const longestHold = time.Minute
+
+// hold keeps a request from its server until release is called, which returns nil if none has come.
+func (l *requestLog) hold(at race.Request) (held <-chan struct{}, release func() *history.RequestHit) {
+	roles := l.plan.System.Roles
+	rule := proxy.Rule{Links: map[proxy.Link]bool{}, Request: at.Name, Nth: at.Nth, Count: 1, Outcome: proxy.RequestRaced, Delay: longestHold}
+	for _, from := range roles.Members(at.From) {
+		for _, to := range roles.Members(at.To) {
+			rule.Links[proxy.Link{From: from, To: to}] = true
+		}
+	}
+	active := l.proxy.Apply(rule)
+	return active.FirstHit(), func() *history.RequestHit {
+		limited, cancel := context.WithTimeout(context.Background(), longestHold)
+		defer cancel()
+		_ = active.Remove(limited) // it only waits for the delivery, whose failure the client sees
+		for _, hit := range active.Result().Hits {
+			return &history.RequestHit{
+				AtUS: hit.At.Sub(l.rec.started).Microseconds(), From: hit.From, To: hit.To, Name: at.Name, Outcome: string(hit.Outcome),
+				HeldMS: hit.Held.Milliseconds(),
+			}
+		}
+		return nil
+	}
 }

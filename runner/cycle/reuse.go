@@ -9,7 +9,6 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/cycle/behaviour"
-	"chaosctl/runner/effects"
 	"chaosctl/runner/event"
 	"chaosctl/runner/liveness"
 	"chaosctl/runner/suite"
@@ -18,13 +17,12 @@ import (
 // deployment is the state that lasts as long as a cluster. With Series.Reuse, that is several cycles. Each part of a cycle gets only
 // its own field.
 type deployment struct {
-	nodes     clusterState    // of nodeSet
-	logs      logState        // of logScanner
-	faults    preparedFaults  // of faultRunner
-	rows      earlierRows     // of rereader
-	inspected inspectedState  // of inspector
-	profiled  profiledState   // of profileRecorder
-	compared  effects.Cluster // of databaseObserver
+	nodes     clusterState   // of nodeSet
+	logs      logState       // of logScanner
+	faults    preparedFaults // of faultRunner
+	rows      earlierRows    // of rereader
+	inspected inspectedState // of inspector
+	profiled  profiledState  // of profileRecorder
 
 	peaks map[string][]history.ResourceUsage // as History.EarlierPeaks
 
@@ -54,7 +52,6 @@ type pastCycles struct {
 	refused           cluster.Refusals // by the confinements of all clusters
 	read              readCalibration
 	behaviours        behaviour.Known
-	effects           effects.Knowledge
 	recordings        []suite.Recording
 	served            map[string]liveness.Known // by workload and number of nodes
 	usual             map[string]liveness.Usual // the same

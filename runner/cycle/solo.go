@@ -9,7 +9,6 @@ import (
 	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/clients"
-	"chaosctl/runner/race"
 	"chaosctl/runner/schedule"
 )
 
@@ -21,7 +20,7 @@ const (
 
 // runSolo runs the faults of a round while one client repeats an operation, and all others rest.
 //
-// Take `on operation "order" drop_acks(request="COMMIT*",count=1)`. The round waits for the requests in flight, injects the fault, and
+// Take `on operation "order" kill(node=web,request="COMMIT*")`. The round waits for the requests in flight, injects the fault, and
 // sends one order. Its COMMIT is hit, which ends the fault, so no second order follows. Any damage now belongs to this operation, this
 // request and this outcome.
 func (r *round) runSolo(ctx context.Context, operation string) error {
@@ -58,47 +57,10 @@ func repeatAlone(ctx, goesOn context.Context, bursts *clients.Bursts, operation 
 	}
 }
 
-// soloRounds is the part of a chain that remembers its rounds with one operation.
-type soloRounds struct {
-	last   string           // the operation of the last round; empty if all clients ran
-	wasHit map[soloAim]bool // it has an entry for each aim so far
-}
-
-// soloAim is the request at which the only fault of a round aims.
-type soloAim struct{ operation, request, nth, peers string }
-
-func aimOf(round schedule.Round) (_ soloAim, isAimed bool) {
-	if round.Operation() == "" || len(round.Faults) != 1 {
-		return soloAim{}, false
-	}
-	_, isRace := race.PlanOf(round)
-	f := round.Faults[0]
-	return soloAim{round.Operation(), f.Param("request"), f.Param("nth"), f.Param("peers")}, !isRace
-}
-
-// add takes a round that has run.
-func (s *soloRounds) add(round schedule.Round, hadEffect bool) {
-	s.last = round.Operation()
-	if aim, isAimed := aimOf(round); isAimed {
-		if s.wasHit == nil {
-			s.wasHit = map[soloAim]bool{}
-		}
-		s.wasHit[aim] = s.wasHit[aim] || hadEffect
-	}
-}
-
-// wouldMiss reports whether earlier rounds have aimed at the request of a round, and none has hit it. The survey may have seen a
-// request that no longer comes, such as one that fills a cache.
-func (s *soloRounds) wouldMiss(round schedule.Round) bool {
-	aim, isAimed := aimOf(round)
-	wasHit, wasTried := s.wasHit[aim]
-	return isAimed && wasTried && !wasHit
-}
-
 // awaitSoloAck proves that the service works before a round whose operation runs alone. Other rounds use a burst for that. It reports
 // whether the one client has been served. If that takes long, the liveness check takes over, because only its wait can prove an outage.
 func (c *chain) awaitSoloAck(ctx context.Context, bursts *clients.Bursts, hasFailed func() bool) bool {
-	if c.trySoloAck(ctx, bursts, cmp.Or(c.solo.last, schedule.AnyOperation), hasFailed) {
+	if c.trySoloAck(ctx, bursts, cmp.Or(c.lastSolo, schedule.AnyOperation), hasFailed) {
 		return true
 	}
 	isServing := !hasFailed() && c.guard.check(ctx, c.plan.System.Roles.Serving(c.plan.Settings.Nodes))
@@ -132,35 +94,6 @@ func (c *chain) trySoloAck(ctx context.Context, bursts *clients.Bursts, operatio
 	return isAcked
 }
 
-// meetHitWorker repeats the operation of the last round until the worker that its fault has hit takes one. It reports false if errors
-// come instead. The chain must then wait for a recovery.
-//
-// Suppose that two processes take turns, and a lost response leaves the first with a transaction that it never ends. The next operation
-// meets the second one and succeeds. Without a further one, the damage would show in the next round, whose fault would get the blame.
-func (c *chain) meetHitWorker(ctx context.Context, bursts *clients.Bursts) (isServing bool) {
-	const runsPerWorker = 3 // workers that are chosen at random miss the right one once in 20 times
-	if c.solo.last == "" || c.requests.proxy == nil || !c.lastFaultHadEffect() || c.hasNodeDown() {
-		return true
-	}
-	rotation := c.requests.proxy.Rotation()
-	limited, cancel := context.WithTimeout(ctx, c.work.liveness.shortWait())
-	defer cancel()
-	if rotation.Workers == 1 || !bursts.Rest(limited) {
-		return true
-	}
-	sinceError := rotation.Workers
-	for runs := 0; runs < runsPerWorker*rotation.Workers && limited.Err() == nil; runs++ {
-		sinceError++
-		if op := bursts.SendExtra(ctx, c.solo.last); op.IsServerError() {
-			sinceError = 0
-			wait.Sleep(limited, minSoloPause<<min(runs, 4))
-		} else if rotation.HasReturned() {
-			return true
-		}
-	}
-	return sinceError >= rotation.Workers
-}
-
 // clear marks the windows from a position on as harmless.
 func (c *chain) clear(from int) {
 	c.rec.withHistory(func(h *history.History) {
@@ -179,5 +112,5 @@ func (c *chain) isUndamaged(ctx context.Context, bursts *clients.Bursts) bool {
 	looking := c.audit.look(ctx)
 	isDone := c.work.awaitJudged(ctx)
 	looking.Wait()
-	return isDone && !c.audit.hasViolation() && c.providers.check(ctx)
+	return isDone && !c.audit.hasViolation()
 }

@@ -75,9 +75,9 @@ func (s *suiteStage) configure() (suite.Config, error) {
 		Known: run.known, Screens: s.plan.screens(), IsControl: run.isControl,
 	}
 	app, _ := s.plan.Server.(describedApplication) // only a description has drivers
-	servers := s.database.serversOf(app)
+	servers := s.dialed(app.SQLServers(s.nodes.configs()))
 	config.SQLNodes = each.Map(servers, func(server sqlstate.Server) int { return server.Node })
-	config.HasWorkers = len(s.database.workers(servers)) > 0
+	config.HasWorkers = len(s.workers(servers)) > 0
 	if isCompared, _, except := app.AllOrNothing(); isCompared {
 		s.sampler = sqlstate.Sampler{Servers: servers, Except: except, Catalog: &sqlstate.Catalog{}}
 	}
@@ -165,7 +165,7 @@ func (s *suiteStage) Read(ctx context.Context) *sqlstate.Sample {
 
 // Inject implements suite.Service.
 func (s *suiteStage) Inject(ctx context.Context, try *suite.Try) (heal func() bool, _ error) {
-	s.rec.emitSweep(s.plan.Schedule.Rounds[try.Position])
+	s.rec.emitSweep(try.Route, s.faults[try.Position].Fault, 0)
 	f := s.faults[try.Position]
 	moment := injection.Moment{Rand: s.plan.stream(f.purpose(forFault)), Elapsed: s.rec.elapsed, Primary: s.nodes.writer(ctx)}
 	active, err := s.nodes.harness.Inject(ctx, f.Fault, moment)
@@ -175,7 +175,7 @@ func (s *suiteStage) Inject(ctx context.Context, try *suite.Try) (heal func() bo
 	return func() bool {
 		err := active.Heal(ctx)
 		w := s.windows.of(active, f)
-		w.Requests = secret.AllFields(s.plan.Redactor, injection.Requests(active))
+		w.Requests = s.windows.public(injection.Requests(active))
 		if err != nil || len(w.Requests) > 0 { // a checker reports a fault that is not healed
 			s.add(w)
 		}
@@ -185,7 +185,7 @@ func (s *suiteStage) Inject(ctx context.Context, try *suite.Try) (heal func() bo
 
 // Hold implements suite.Service.
 func (s *suiteStage) Hold(try *suite.Try, at suite.Hold) (held <-chan struct{}, _ func() bool) {
-	s.rec.emitSweep(s.plan.Schedule.Rounds[try.Position])
+	s.rec.emitSweep(try.Route, s.faults[try.Position].Fault, 0)
 	began := s.rec.elapsed()
 	held, release := s.requests.hold(at)
 	return held, func() bool {

@@ -10,7 +10,6 @@ import (
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/profile"
 	"chaosctl/runner/clients"
-	"chaosctl/runner/load/application"
 	"chaosctl/runner/profiler"
 	"chaosctl/runner/schedule"
 )
@@ -32,12 +31,11 @@ const (
 
 // surveyor measures a service without faults, before the load of a cycle.
 type surveyor struct {
-	plan     *plan
-	rec      *recorder
-	load     *loadDriver
-	work     *workChecker
-	profile  *profileRecorder
-	database *databaseObserver
+	plan    *plan
+	rec     *recorder
+	load    *loadDriver
+	work    *workChecker
+	profile *profileRecorder
 
 	pace        workPace
 	usualErrors []int // the statuses that do not come from overload
@@ -47,10 +45,6 @@ func (s *surveyor) run(ctx context.Context, bursts *clients.Bursts) {
 	defer clients.Direct{Load: s.load.clients}.HoldProbes()()
 	if !bursts.Rest(ctx) {
 		return
-	}
-	s.profile.survey.Baselines = s.database.survey(ctx)
-	if app, hasPairs := s.plan.Server.(application.Pairer); hasPairs && s.load.workload.BeginCued != nil {
-		s.profile.survey.Pairs = app.Pairs()
 	}
 	s.measure(ctx, func(name string) history.Operation {
 		op, _ := bursts.SendAlone(ctx, name, nil)
@@ -83,7 +77,6 @@ func (s *surveyor) measure(ctx context.Context, send func(name string) history.O
 		if s.work.awaitJudged(ctx) {
 			s.pace.addAlone(runs, s.work.lag)
 		}
-		s.database.awaitWork(ctx, name)
 		period.Ended = s.profile.mark()
 		periods = append(periods, period)
 		survey.Operations = append(survey.Operations, profile.Operation{

@@ -118,7 +118,7 @@ func (c *cycle) isReusable() bool {
 		}
 	}
 	isSettled := c.settler.hasAgreed || c.load.workload.Read == nil
-	return isSettled && c.audit.allowsReuse() && !c.deployment.compared.IsSpent && !hasBrokenUser(c.rec.history.Liveness)
+	return isSettled && c.audit.allowsReuse() && !c.chain.isSpent && !hasBrokenUser(c.rec.history.Liveness)
 }
 
 // handOver returns the cluster for the next attempt or cycle.

@@ -54,9 +54,17 @@ func (r *windowRecorder) add(w history.FaultWindow) {
 func (r *windowRecorder) addRequests(id string, hits []history.RequestHit) {
 	r.rec.withHistory(func(h *history.History) {
 		if i := slices.IndexFunc(h.FaultWindows, func(w history.FaultWindow) bool { return w.ID == id }); i >= 0 {
-			h.FaultWindows[i].Requests = secret.AllFields(r.plan.Redactor, hits)
+			h.FaultWindows[i].Requests = r.public(hits)
 		}
 	})
+}
+
+// public masks the secrets in the names of requests as the log of requests does, so that the two can be matched.
+func (r *windowRecorder) public(hits []history.RequestHit) []history.RequestHit {
+	for i := range hits {
+		hits[i].Name = r.plan.Redactor.Pattern(hits[i].Name)
+	}
+	return secret.AllFields(r.plan.Redactor, hits)
 }
 
 // addMissed records why the fault could not be injected, for the checkers. An injection that failed

@@ -45,7 +45,7 @@ func (w *workChecker) applies() bool {
 	workload := w.load.workload
 	canCheckBeforeFinish := workload.Finish == nil || w.plan.Workload.Family == history.Applications
 	canPause := workload.Background == nil && canCheckBeforeFinish
-	hasFaults := len(w.plan.Schedule.Faults()) > 0 && w.plan.Schedule.CrashPoints == 0
+	hasFaults := len(w.plan.Schedule.Faults()) > 0 && w.plan.Schedule.CrashPoints == 0 || w.plan.Sweep != nil
 	hasInvariants := w.audit.auditor != nil && slices.ContainsFunc(w.audit.auditor.Invariants(), holdsEventually)
 	needsCheck := hasFaults || w.plan.surveys()
 	return canPause && needsCheck && hasInvariants && w.liveness.monitor != nil
@@ -92,7 +92,7 @@ func (w *workChecker) pending(hasLoadBegun bool) (all []*pendingInvariant) {
 	w.rec.withHistory(func(h *history.History) {
 		hasDrivers := hasLoadBegun && slices.ContainsFunc(h.Drivers, runsDuringLoad)
 		for i, v := range h.Invariants {
-			if !v.Eventually || isOverdue(v) || v.WaivedFor != nil {
+			if !v.Eventually || isOverdue(v) || v.IsWaived() {
 				continue
 			}
 			hasHeld := slices.ContainsFunc(v.Evaluations, func(e history.Evaluation) bool { return e.Holds })

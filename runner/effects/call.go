@@ -6,10 +6,10 @@ import (
 
 	"chaosctl/cluster/sqlstate"
 	"chaosctl/internal/stdlib/each"
-	"chaosctl/metrics/history"
 )
 
-// Changes is what a call of a test suite has changed. It travels as JSON, and must not be stored, like Knowledge.
+// Changes is what a call of a test suite has changed. It travels as JSON, and must not be stored, because it has
+// amounts and the hashes of values.
 type Changes changes
 
 // ChangesBetween returns nil if a sample is missing.
@@ -43,10 +43,11 @@ func (c Changes) rows() Changes {
 	return rows
 }
 
-// Usual is the baseline of some calls that are alike. It applies the comparison of operations to them.
+// Usual has the changes that some calls have in common.
 type Usual struct {
-	knowledge *Knowledge
-	route     string
+	route   string
+	changes Changes
+	weights map[quantity]weight // It is empty if each difference fails.
 }
 
 // NewUsual takes the changes of the calls in some recordings, and the tables that the application has read.
@@ -67,38 +68,14 @@ func NewUsual(route string, calls []Changes, recordings int, sources []string, i
 	if recordings == 1 {
 		calls = append(calls, calls[0].rows())
 	}
-	b, _ := newBaseline(each.Map(calls, func(c Changes) run { return run{changes: []changes{changes(c)}} }), nil)
-	for q := range b.Terms {
+	u := Usual{route: route, changes: calls[0], weights: map[quantity]weight{}}
+	for _, other := range calls[1:] {
+		maps.DeleteFunc(u.changes, func(q quantity, n float64) bool { return !isNear(other[q], n) })
+	}
+	for q := range u.changes {
 		if !isGuaranteed {
-			b.Weights[q] = b.weigh(q, readers{OfAll: sources})
+			u.weights[q] = u.weigh(q, sources)
 		}
 	}
-	return Usual{knowledge: &Knowledge{Baselines: map[string]*baseline{route: b}}, route: route}
-}
-
-func (u Usual) comparison(isAcknowledged bool) comparison {
-	subject := attempt{Operation: history.Operation{ID: u.route}, steps: 1}
-	if isAcknowledged {
-		subject.Outcome = history.OK
-	}
-	return comparison{Knowledge: u.knowledge, subject: subject}
-}
-
-// Effect compares the changes of one attempt.
-func (u Usual) Effect(found Changes, isAcknowledged bool) history.Effect {
-	return u.comparison(isAcknowledged).effect(changes(found))
-}
-
-// Stored counts the changes that matter: those that an attempt has made, and those that it lacks.
-func (u Usual) Stored(found Changes) (made, lacking int) {
-	c := u.comparison(false)
-	e := c.essential(c.wholeEffect(changes(found)))
-	return len(e.Places(history.PartDone, history.PartBegun, history.PartTwice)), len(e.Lacking())
-}
-
-// AfterRetry takes the effect of an attempt that was half done, and the changes of all attempts.
-func (u Usual) AfterRetry(first history.Effect, found Changes, isAcknowledged bool) history.Effect {
-	again := u.comparison(isAcknowledged)
-	again.followsError = true
-	return afterRetry(u.comparison(false), again, first, changes(found))
+	return u
 }

@@ -31,8 +31,6 @@ const (
 	amountAdded measure = "amount added"
 	// numberCopied is 1 if a number in an older row has become one that a new row has.
 	numberCopied measure = "number copied"
-	// valuesRepeated counts the new values of a column that another changed row has got too. Only races compare it.
-	valuesRepeated measure = "values repeated"
 )
 
 func (m measure) isOfRows() bool { return m == rowsAdded || m == rowsRemoved }
@@ -82,22 +80,13 @@ func isNear(a, b float64) bool {
 
 // changesBetween leaves out a table that only one of the samples has, or whose columns differ.
 func changesBetween(before, after *sqlstate.Sample) changes {
-	return measureChanges(before, after, nil)
-}
-
-// changesWithRepeats is changesBetween with the measure valuesRepeated.
-func changesWithRepeats(before, after *sqlstate.Sample) changes {
-	return measureChanges(before, after, map[quantity]bool{})
-}
-
-func measureChanges(before, after *sqlstate.Sample, hasValue map[quantity]bool) changes {
 	all := changes{}
 	numbers := newNumbers{ofNewRows: map[sqlstate.Cell]bool{}, ofOlderRows: map[quantity][]sqlstate.Cell{}}
 	for name, now := range after.Tables {
 		if before.Tables[name] == nil {
 			continue
 		}
-		t := tableChanges{changes: all, name: name, noValues: noValues(), hasValue: hasValue, numbers: numbers}
+		t := tableChanges{changes: all, name: name, noValues: noValues(), numbers: numbers}
 		t.then, t.now = now.Since(before.Tables[name])
 		switch {
 		case t.now == nil:
@@ -122,7 +111,6 @@ type tableChanges struct {
 	name      sqlstate.Object
 	then, now *sqlstate.SampledTable // without the rows that have stayed the same
 	noValues  []sqlstate.Cell
-	hasValue  map[quantity]bool // nil unless repeated values are counted
 	numbers   newNumbers
 }
 
@@ -221,10 +209,5 @@ func (t tableChanges) addValue(c sqlstate.Column, cell sqlstate.Cell) {
 	q := quantity{Table: t.name, Column: c.Name, Measure: cellsSet, Value: cell}
 	if !c.IsNumber {
 		t.changes[q]++
-	}
-	if t.hasValue[q] {
-		t.add(c.Name, valuesRepeated, 1)
-	} else if t.hasValue != nil {
-		t.hasValue[q] = true
 	}
 }

@@ -33,18 +33,18 @@ func (n newNumbers) addCopies(all changes) {
 
 // followsIDs reports whether an operation raises a number by one, to a number of its new rows. That may be a position, such as the id
 // of the last message in a room, or a counter that happens to be as high as the ids.
-func (b *baseline) followsIDs(table sqlstate.Object, column string) bool {
-	raised := b.Terms[quantity{Table: table, Column: column, Measure: amountRaised}]
-	copied := b.Terms[quantity{Table: table, Column: column, Measure: numberCopied}]
-	return raised != nil && copied != nil && raised[b.Steps-1] == term{Factor: 1}
+func (u Usual) followsIDs(table sqlstate.Object, column string) bool {
+	raised := u.changes[quantity{Table: table, Column: column, Measure: amountRaised}]
+	copied := u.changes[quantity{Table: table, Column: column, Measure: numberCopied}]
+	return raised == 1 && copied > 0
 }
 
 // withSkippedIDs takes a position that has risen by two as done. A transaction that runs again skips an id. The position is still the
 // id of the new row then, which a counter that has counted twice is not.
-func (c comparison) withSkippedIDs(e history.Effect, found changes) history.Effect {
+func (u Usual) withSkippedIDs(e history.Effect, found Changes) history.Effect {
 	for q := range found {
 		i := slices.Index(e.Parts, history.Part{Place: q.place(), State: history.PartTwice})
-		if i >= 0 && q.Measure == numberCopied && c.Baselines[e.Operation].followsIDs(q.Table, q.Column) {
+		if i >= 0 && q.Measure == numberCopied && u.followsIDs(q.Table, q.Column) {
 			e.Parts[i].State = history.PartDone
 		}
 	}

@@ -20,10 +20,8 @@ const (
 	LoadProgressed    Type = "load_progressed" // Acked has grown during a long load
 	FaultInjected     Type = "fault_injected"
 	FaultHealed       Type = "fault_healed"
-	SweepAdvanced     Type = "sweep_advanced"  // the operation in Message runs alone under the fault of FaultWindow
-	RoundStalled      Type = "round_stalled"   // a chain waits after FaultWindow, and runs no further round; neither does its shard
-	RoundOverdue      Type = "round_overdue"   // such a wait has reached the recovery limit
-	RoundLeftOpen     Type = "round_left_open" // a chain goes on without judging the Damage after FaultWindow
+	SweepAdvanced     Type = "sweep_advanced" // the operation in Message runs alone under the fault of FaultWindow
+	RoundOverdue      Type = "round_overdue"  // the Damage after FaultWindow, or an outage, has outlasted the recovery limit
 	CycleFinished     Type = "cycle_finished"
 	SeededLossChecked Type = "seeded_loss_checked" // see --seed-loss
 	ControlStarted    Type = "control_started"     // a cycle without a record has begun; Message says what it is for
@@ -49,8 +47,10 @@ type Event struct {
 	Label string    `json:"label,omitempty"` // unique name of the fault within the campaign, for file names
 	Cycle int       `json:"cycle,omitempty"`
 
-	Stage       string               `json:"stage,omitempty"`
-	Acked       int                  `json:"acked,omitempty"` // writes acknowledged so far in the cycle
+	Stage   string `json:"stage,omitempty"`
+	Acked   int    `json:"acked,omitempty"`   // writes acknowledged so far in the cycle
+	Planned int    `json:"planned,omitempty"` // the rounds of a sweep
+
 	FaultWindow *history.FaultWindow `json:"fault_window,omitempty"`
 	Damage      metrics.Signature    `json:"damage,omitempty"` // in the database, after that window
 	Record      *metrics.Record      `json:"record,omitempty"`

@@ -6,9 +6,14 @@ import (
 	"chaosctl/cluster"
 )
 
-// Cue lets the harness choose the moment of one step of an operation, so that it meets a step of another operation.
+// Cue lets the harness choose the random values of an operation, and the moment of one step, so that it meets a step of another operation.
 type Cue struct {
-	Step int // from 0
+	// Began gets the index of the operation before its first request.
+	Began func(index int)
+	// Choices seeds the draws from few numbers, such as that of a product. With 0, the operation draws its own.
+	Choices uint64
+
+	Step int // from 0; -1 if no step waits
 	// Before runs before that step, and reports whether to send it. If not, the operation ends there.
 	Before func() bool
 	// After gets the result and the text of the request. The later steps follow when it returns.

@@ -117,7 +117,7 @@ type Workload struct {
 
 	// BeginAgain repeats an earlier change with its random values: as a retry with its key, or else as a new operation. It may be nil.
 	BeginAgain func(earlier history.Operation, c Call, isRetry bool) Request
-	// BeginCued is BeginOperation for one of the two operations of a race. The cue may be nil, and so may the function.
+	// BeginCued is BeginOperation for an operation of the sweep. It may be nil.
 	BeginCued func(name string, c Call, cue *Cue) Request
 }
 

@@ -74,6 +74,11 @@ func choose(selected Holds, first, second []Request) []Request {
 	return all
 }
 
+// Choose returns the requests at which to hold the first step, given the requests of some runs of each step.
+func Choose(selected Holds, first, second [][]Request) []Request {
+	return choose(selected, usual(first), usual(second))
+}
+
 // FirstHold returns the most likely request for a race of a step with itself, or nil. It must follow a read, or there is no check.
 func FirstHold(requests []Request) *Request {
 	numbered := usual([][]Request{requests})

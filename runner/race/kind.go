@@ -1,5 +1,5 @@
-// Package race lets two operations of an application meet. It holds a request of the first while the second runs, and compares the
-// result with that of running them one after the other.
+// Package race has the fault that lets two operations of an application meet, and chooses the requests of the first one to hold while
+// the second one runs.
 package race
 
 import (
@@ -21,7 +21,7 @@ const Name = "race"
 // Holds selects the requests at which a fault holds the first step.
 type Holds string
 
-// The selections. The first few holds find most races, so they also save the waits for the workers.
+// The selections. The first few holds find most races.
 const (
 	AllHolds   Holds = "all"
 	FirstHolds Holds = "first"
@@ -33,7 +33,7 @@ const (
 	maxSteps      = 32
 )
 
-// Kind returns the fault. It needs the clients and the invariants of a cycle, so a Round runs it, and no Inject.
+// Kind returns the fault. It needs the clients and the invariants of a cycle, so the sweep runs it, and no Inject.
 func Kind() fault.Kind {
 	const stepRange = "a number from 1 to 32"
 	return fault.Kind{
@@ -45,7 +45,7 @@ func Kind() fault.Kind {
 				{Name: "second_step", Default: sameOperation, Range: "same, or " + stepRange, Help: "its step"},
 				{Name: "client", Default: "same", Range: "same or other", Help: "other gives the second operation its own user and key"},
 				{Name: "shared", Default: earlierSteps, Range: "earlier, or a number of steps", Help: "the first steps, which only the first operation sends"},
-				{Name: "holds", Default: string(AllHolds), Range: "all or first", Help: "first takes the four most likely ones, and ignores the tables of workers"},
+				{Name: "holds", Default: string(AllHolds), Range: "all or first", Help: "first takes the four most likely ones"},
 			},
 			Needs: fault.Needs{Lab: []lab.Capability{lab.Connections}, Programs: []string{"iptables"}},
 		},
@@ -84,11 +84,18 @@ func readPlan(p *fault.Params) fault.Injector {
 
 // PlanOf returns the plan of a round, and reports whether that is a race.
 func PlanOf(round schedule.Round) (_ Plan, isRace bool) {
-	operation := round.Operation()
-	if len(round.Faults) != 1 || operation == "" || operation == schedule.AnyOperation {
+	if len(round.Faults) != 1 {
 		return Plan{}, false
 	}
-	plan, isRace := round.Faults[0].Injector.(Plan)
+	return PlanFor(round.Operation(), round.Faults[0])
+}
+
+// PlanFor is PlanOf for the only fault of an operation that runs alone.
+func PlanFor(operation string, f fault.Fault) (_ Plan, isRace bool) {
+	if operation == "" || operation == schedule.AnyOperation {
+		return Plan{}, false
+	}
+	plan, isRace := f.Injector.(Plan)
 	plan.First.Operation = operation
 	plan.Second.Operation = cmp.Or(plan.Second.Operation, operation)
 	return plan, isRace

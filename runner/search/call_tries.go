@@ -26,9 +26,9 @@ func targetNames(tries []*callTry) []string {
 // addTries takes the main outcomes of the sweep, at the first request of each name. A read gets only one. An error of the server
 // comes first, because it is the most likely to leave no trace, and a lost response last, because it often ends its test.
 func (s *CallSweep) addTries(routes []suite.Route) {
-	seen := profile.Profile{Requests: s.requests, Survey: &profile.Survey{}}
+	var operations []profile.Operation
 	for _, route := range routes {
-		seen.Survey.Operations = append(seen.Survey.Operations, route.Operation)
+		operations = append(operations, route.Operation)
 		s.calls[route.Name] = route.Calls
 		for _, t := range s.service.tacticsFor(fault.OnPair) {
 			if route.MayRace {
@@ -38,13 +38,14 @@ func (s *CallSweep) addTries(routes []suite.Route) {
 			}
 		}
 	}
-	all := (&sweep{service: s.service}).list(&seen)
+	all := s.service.listTries(s.requests, operations)
 	all = slices.DeleteFunc(all, func(t sweepTry) bool {
-		return t.nth > 1 || t.outcome.isMinor || t.outcome.fault().Param("response") == "half"
+		return t.outcome.isMinor || t.outcome.fault().Param("response") == "half"
 	})
 	slices.SortStableFunc(all, func(a, b sweepTry) int {
 		return cmp.Or(a.outcome.traces()-b.outcome.traces(), a.place.rank-b.place.rank, a.position-b.position)
 	})
+	type sweepAim struct{ operation, request string }
 	hasTry := map[sweepAim]bool{}
 	repeats := map[string]int{} // by request and outcome
 	for _, t := range all {
@@ -57,7 +58,7 @@ func (s *CallSweep) addTries(routes []suite.Route) {
 		}
 		hasTry[aim] = true
 		s.waiting = append(s.waiting, &callTry{
-			name: t.target(s.service).name + " in " + aim.operation,
+			name: t.name(s.service),
 			text: s.write(t), route: aim.operation, request: aim.request, link: t.place.Link(), isRead: t.place.IsRead, rank: len(s.waiting),
 			isOfWorker: !s.isFromServer(t), traces: t.outcome.traces(),
 		})

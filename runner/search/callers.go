@@ -2,9 +2,11 @@ package search
 
 import (
 	"slices"
+	"time"
 
 	"chaosctl/faults/fault"
 	"chaosctl/metrics/profile"
+	"chaosctl/runner/schedule"
 )
 
 // addCaller adds the faults on the node that waits for a response.
@@ -30,20 +32,20 @@ func (p requestPlace) atCaller(m *move, f fault.Fault) fault.Fault {
 // one caused a failure.
 func (p requestPlace) addEndOfCaller(s *service, t *tactic) {
 	underLoad := p.target(s, t, "", func(m *move, f fault.Fault) { m.put(m.lasting(p.atCaller(m, f), briefDown), 0) })
-	try, hasOperation := s.firstTries[p.String()]
+	cause, hasOperation := s.causes[p.String()]
+	untilDone := time.Duration(cause.LatencyMS+cause.WorkMS) * time.Millisecond
 	switch {
 	case !p.isUrgent || p.IsRead:
 	case hasOperation:
 		alone := p.target(s, t, "", func(m *move, f fault.Fault) {
-			f = m.with(p.atCaller(m, f), params{"wait": try.patience(m.target)})
-			m.putAlone(try.operation.Name, m.lasting(f, briefDown))
-			m.expected = try.duration() + m.speed.restart()
+			f = m.with(p.atCaller(m, f), params{"wait": max(waitFor(m.target), 2*untilDone)})
+			m.putAlone(cause.Name, m.lasting(f, briefDown))
+			m.expected = 2*untilDone + roundOverhead + m.speed.restart()
 		})
 		alone.isSolo = true
 		alone.isOnce = true
 		alone.priority = early
-		alone.aim = sweepAim{try.operation.Name, p.String(), try.nth}
-		s.soloCallers = append(s.soloCallers, s.table.add(alone, atCallers, p.Link()))
+		s.table.add(alone, atCallers, p.Link())
 	default:
 		underLoad.priority = early
 	}
@@ -63,14 +65,25 @@ func (p requestPlace) addPauseOfCaller(s *service, t *tactic) {
 	s.table.add(one, waiting, "paused callers", p.Link())
 }
 
-// findFirstTries returns, for each request in the survey's profile, the first operation that causes it.
-func (s *service) findFirstTries(seen *profile.Profile) map[string]sweepTry {
-	tries := map[string]sweepTry{}
+// findCauses returns, for each request in the survey's profile, the first operation that causes it.
+func (s *service) findCauses(seen *profile.Profile) map[string]profile.Operation {
+	causes := map[string]profile.Operation{}
 	for _, request := range seen.Requests {
+		isIt := func(c profile.CausedRequest) bool { return c.Is(request) }
 		r, _ := s.canonicalRequest(request)
-		if all := occurrences(request, seen.Survey); len(all) > 0 && !s.IsRestless {
-			tries[r.String()] = all[0]
+		i := slices.IndexFunc(seen.Survey.Operations, func(o profile.Operation) bool { return slices.ContainsFunc(o.Requests, isIt) })
+		switch {
+		case s.IsRestless:
+		case slices.ContainsFunc(seen.Survey.Deferred, isIt):
+			causes[r.String()] = profile.Operation{Name: schedule.AnyOperation, WorkMS: time.Second.Milliseconds()}
+		case i >= 0:
+			causes[r.String()] = seen.Survey.Operations[i]
 		}
 	}
-	return tries
+	return causes
+}
+
+// putAlone adds a fault during which only one operation runs.
+func (m *move) putAlone(operation string, f fault.Fault) {
+	m.entries = append(m.entries, entry{Fault: f, event: schedule.Wait{Event: schedule.OnOperation, Operation: operation}})
 }

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"chaosctl/metrics"
 	"chaosctl/metrics/profile"
 	"chaosctl/runner/schedule"
 )
@@ -22,10 +21,6 @@ type Cycle struct {
 	Schedule string
 	Observes profile.Subject
 	Limit    time.Duration // for its load, after which no further round begins; 0 for none
-	// StallTime is the wait after a round from which another cluster should get the later ones; 0 for never.
-	StallTime time.Duration
-	// LeftOpen has the damage in the database for which it need not wait.
-	LeftOpen []metrics.Signature
 
 	load     setup // zero unless its load is heavy; the steps that it finds need this load again
 	moves    []booking
@@ -65,9 +60,6 @@ func writeChain(s *service, first *target, avoided avoidance, remaining time.Dur
 		length = max(length, s.tuning.BreadthLength)
 	}
 	length = min(length, s.mostRounds(c.options.Burst))
-	if first.isSolo { // it checks for damage after each round
-		length = maxSweepRounds
-	}
 	if first.hasLargeValues {
 		length = min(length, max(1, largeChanges/first.burst))
 	}
@@ -176,31 +168,10 @@ func (c *chain) finish(first *target) Cycle {
 	c.setLoad(first, len(rounds))
 	c.cycle.Schedule = strings.TrimSpace(strings.Join(rounds, " then at once ") + " " + c.options.String())
 	c.cycle.Observes = first.observes
-	if first.isSolo && first.observes == profile.Nothing {
-		c.cycle.Limit = c.sweepLimit()
-		c.cycle.StallTime = c.stallTime()
-	}
 	if first.burst > 0 {
 		c.cycle.load = setup{workload: first.workload, burst: c.options.Burst, hasLargeValues: first.hasLargeValues}
 	}
 	return c.cycle
-}
-
-// sweepLimit returns the time after which a chain of the sweep begins no further round. A chain may always take its planned time.
-func (c *chain) sweepLimit() time.Duration {
-	planned := c.cycle.plannedTime()
-	withOverrun := max(maxOverrun*planned, leastSweepLimit)
-	return max(planned, min(withOverrun, c.remaining/verdictShare))
-}
-
-// stallTime outlasts the usual wait for the workers. The limit is at least twice a start, so the rest is about the cost of a new cluster.
-func (c *chain) stallTime() time.Duration {
-	const partsOfLimit = 5
-	var longest time.Duration
-	for _, b := range c.cycle.moves {
-		longest = max(longest, b.estimate)
-	}
-	return c.recoveryLimit()/partsOfLimit + 2*longest
 }
 
 // setLoad sets the clients and the number of changes of a cycle, given its number of rounds.

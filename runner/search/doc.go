@@ -19,13 +19,13 @@
 // a profile adds targets (places.add), as in ALICE (Pillai et al., 2014) and Filibuster (Meiklejohn et al., 2021).
 //
 // With Settings.Surveys, the search opens with the survey: a cycle without faults that measures the service. It shows which requests
-// each operation causes, and the sweep turns those into targets.
+// each operation causes. The sweep does not wait for it, and has no targets in the table: Sweep writes its cycles.
 //
 // # How the next fault is chosen
 //
 //  1. Generator.nextCycle leaves out the targets that need more time than remains. Apart from first tries, it also tends to leave out
 //     the kinds of fault that keep repeating a failure (repeatCounts).
-//  2. table.next takes the highest priority that a remaining target has: lengthy waits, the sweep, the tests of guarantees in a fixed order,
+//  2. table.next takes the highest priority that a remaining target has: lengthy waits, the tests of guarantees in a fixed order,
 //     then some silent faults, then the other first tries. A target has no priority while a try is pending, and loses it with its
 //     first hit or after a few misses (target.urgency). Targets without a priority are tried "in depth", again and again, unless they
 //     are meant for one try.

@@ -24,11 +24,6 @@ type booking struct {
 	estimate time.Duration // on the clock
 	planned  time.Duration // the estimate, less the part that the last try of its branch did not need
 	cost     time.Duration // charged to the target
-
-	hasHeadStart bool // of the sweep
-	hasStalled   bool // its cycle waits for the service to get over it
-
-	openDamage metrics.Signature // that its cycle has seen and left open; see proofs
 }
 
 // book counts a move as a pending try, and charges its estimated time, divided by share, to its target. The nth try of a target costs
@@ -46,7 +41,7 @@ func book(m *move, share time.Duration) booking {
 	}
 	work /= share
 	wait /= share
-	b := booking{target: t, estimate: work + wait, hasHeadStart: t.priority == swept}
+	b := booking{target: t, estimate: work + wait}
 	b.cost = b.estimate
 	if m.Elastic {
 		b.cost = work + scale(wait, m.tuning.WaitCost)
@@ -77,9 +72,6 @@ func (c Cycle) Cancel() {
 		b.target.tries--
 		b.target.pending--
 		b.target.charge(-b.cost)
-		if b.hasStalled {
-			b.target.isStalled = false
-		}
 		if c.isQueued {
 			b.target.activity().spent += b.cost
 		}
@@ -92,15 +84,13 @@ func scale(d time.Duration, factor float64) time.Duration { return time.Duration
 //
 // It adds the targets that the record's profile reveals. It then cancels the bookings of the cycle, and charges again each move that
 // the cycle has reached, scaled by the measured time. A miss costs Tuning.WasteFactor times as much, and so does each move of a cycle
-// that has only repeated a failure. The wait for a failure costs nothing in a race or during the head start of the sweep. Otherwise two
-// bugs would use up the time of either.
+// that has only repeated a failure.
 func (g *Generator) Learn(c Cycle, r metrics.Record) (tried []string) {
 	g.observe(r, c.load, c.Observes == profile.Operations)
 	g.outages.addBacklog(c.moves[0].target, r)
 	if c.Observes == profile.Functions && r.Profile != nil && len(r.Profile.Gaps) > 0 {
 		addIntensiveKinds(g.service, func(k *kind) bool { return suits(k.Kind, fault.OnFunction) })
 	}
-	g.proofs.add(r)
 	isRepeat := g.repeats.add(c.moves[0].target.workload, r)
 	reached := slices.DeleteFunc(slices.Clone(c.moves), func(b booking) bool { return !b.wasReached(r) })
 	var estimate time.Duration
@@ -111,10 +101,6 @@ func (g *Generator) Learn(c Cycle, r metrics.Record) (tried []string) {
 	c.Cancel()
 	for _, b := range reached {
 		t := b.target
-		if b.openDamage != "" && !g.proofs.isProven(b.openDamage) {
-			t.damage = b.openDamage
-			continue
-		}
 		t.tries++
 		window := windowAt(r, b.position)
 		hadEffect := window != nil && hasHitPlace(*window)
@@ -123,13 +109,7 @@ func (g *Generator) Learn(c Cycle, r metrics.Record) (tried []string) {
 			hasHit = false
 		}
 		cost := scale(b.cost, slowdown)
-		switch {
-		case b.hasHeadStart && r.Verdict == metrics.Fail:
-			g.sweep.waited += max(0, cost-b.cost)
-			cost = min(cost, b.cost)
-		case t.isRace && r.Verdict == metrics.Fail:
-			cost = min(cost, b.cost)
-		case isRepeat || !hasHit:
+		if isRepeat || !hasHit {
 			cost = scale(cost, g.tuning.WasteFactor)
 		}
 		t.charge(cost)
@@ -144,13 +124,6 @@ func (g *Generator) Learn(c Cycle, r metrics.Record) (tried []string) {
 		}
 	}
 	g.hasFailed = g.hasFailed || r.Verdict == metrics.Fail && !metrics.HasOnlyKnownFailures(r)
-	switch last := reached[len(reached)-1].target; {
-	case r.Verdict != metrics.Fail:
-	case last.isRace:
-		last.hasFailed = !metrics.HasOnlyKnownFailures(r)
-	case last.aim.request != "":
-		g.sweep.postpone(last, r)
-	}
 	return tried
 }
 
@@ -163,7 +136,7 @@ func (g *Generator) observe(r metrics.Record, load setup, isSurvey bool) {
 	opens := !g.hasTargets && endsSurvey
 	if opens && hasSurvey {
 		g.applySurvey(r.Profile.Survey)
-		g.firstTries = g.findFirstTries(r.Profile)
+		g.causes = g.findCauses(r.Profile)
 	}
 	if opens {
 		g.addTargets()
@@ -174,11 +147,15 @@ func (g *Generator) observe(r metrics.Record, load setup, isSurvey bool) {
 	g.places.requests.addRecoveries(r)
 	g.places.add(r.Profile, load)
 	g.outages.add(r)
-	if opens && hasSurvey {
-		g.sweep.add(r)
-		g.races.add(r.Profile.Survey)
-		r.Profile.Survey.SweepRounds = len(g.sweep.targets) + len(g.races.first) + len(g.races.whole)
+	if opens && hasSurvey && slices.ContainsFunc(r.Profile.Requests, g.canHit) {
+		r.Profile.Survey.SweepMS = int64(r.DurationMS)
 	}
+}
+
+func (s *service) canHit(request profile.Request) bool {
+	r, isTarget := s.canonicalRequest(request)
+	p := requestPlace{Request: r}
+	return isTarget && (len(p.tactics(s, p.quickTypes()...)) > 0 || r.Errors != "" && len(s.tacticsFor(fault.OnFallibleRequest)) > 0)
 }
 
 // hasHitPlace reports whether a fault had an effect. A fault that aims at a request must have hit one: it is not enough that its
@@ -199,9 +176,8 @@ func (b booking) wasReached(r metrics.Record) bool {
 func (g *Generator) Recall(r metrics.Record) {
 	g.observe(r, g.heavyLoadOf(r), false)
 	g.repeats.add("", r)
-	g.proofs.add(r)
 	for _, name := range r.Targets.Tried {
-		t := cmp.Or(g.sweep.untried(name), g.table.byName[name])
+		t := g.table.byName[name]
 		if t != nil && t.name == name {
 			t.tries++
 			t.hits++

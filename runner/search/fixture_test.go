@@ -61,14 +61,12 @@ type campaign struct {
 	functionGaps  []string
 	failsAt       string // the cycle ends at a fault with this text
 	slowAt        string // a round with this text takes a minute
-	absent        string // the sweep misses a request with this text, and skips its later rounds in a chain
 	buffersDuring string // the service accepts changes during a fault with this text
 	hasQuietLinks bool   // a fault on links has no effect within less than a second
 
 	clusters    [][]schedule.Schedule
 	schedules   []schedule.Schedule
 	seen, tried []string
-	waits       int // for the absent request
 }
 
 func (c *campaign) run(t *testing.T, config search.Config, clusters int) *campaign {
@@ -108,15 +106,7 @@ func (c *campaign) record(s schedule.Schedule, observes profile.Subject) metrics
 		}
 		r.DurationMS += metrics.Milliseconds(s.Length(i)+s.CrashPoints) + 500 + float64(2*s.Burst)
 	}
-	waitsBefore := c.waits
 	for i, f := range s.Faults() {
-		if c.absent != "" && s.Rounds[0].Operation() != "" && strings.Contains(f.String(), c.absent) {
-			if c.waits == waitsBefore {
-				c.waits++
-				r.FaultWindows = append(r.FaultWindows, history.FaultWindow{ID: cycle.WindowID(r.Cycle, i), Fault: f.String()})
-			}
-			continue
-		}
 		misses := c.hasQuietLinks && f.Spec.ActsOnLinks() && f.Duration < time.Second
 		r.FaultWindows = append(r.FaultWindows, history.FaultWindow{ID: cycle.WindowID(r.Cycle, i), Fault: f.String(), Effective: !misses})
 		r.FaultCoverage = &metrics.FaultCoverage{Contained: 10}

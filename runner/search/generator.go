@@ -5,8 +5,6 @@ import (
 	"time"
 
 	"chaosctl/faults/fault"
-	"chaosctl/metrics"
-	"chaosctl/metrics/failure"
 	"chaosctl/metrics/profile"
 )
 
@@ -15,10 +13,7 @@ type Generator struct {
 	*service
 	places   places
 	outages  outages
-	sweep    sweep
-	races    races
 	repeats  repeatCounts
-	proofs   *proofs
 	clusters int
 
 	isSurveying bool // the cycle of the survey has been written
@@ -29,9 +24,6 @@ type Generator struct {
 func New(c Config) *Generator {
 	s := newService(c)
 	g := &Generator{service: s, places: newPlaces(s), repeats: newRepeatCounts()}
-	g.proofs = &proofs{service: s, guilty: map[metrics.Signature][]failure.Request{}}
-	g.races = races{service: s}
-	g.sweep = sweep{service: s, proofs: g.proofs, races: &g.races}
 	g.outages = outages{service: s, hanging: map[*target]string{}}
 	if !c.Surveys {
 		g.addTargets()
@@ -138,13 +130,10 @@ type clusterAge struct {
 // began with a one-time target, provided that it has been worth its start. Otherwise the best target that can use the cluster takes
 // the turn.
 func (g *Generator) nextCycle(earlier []Cycle, remaining time.Duration, age clusterAge) (Cycle, bool) {
-	g.sweep.prioritize(remaining)
-	g.races.prioritize(remaining, g.sweep.cycles > 0)
 	avoided := g.repeats.drawAvoided(g.random)
-	isSweepWaiting := g.sweep.awaitsCluster()
 	fits := func(t *target) bool {
-		wouldDelaySweep := t.urgency() == lengthy && (len(earlier) > 0 || isSweepWaiting)
-		return g.timeFor(t) <= max(remaining, 0) && !wouldDelaySweep
+		wouldStartLate := t.urgency() == lengthy && len(earlier) > 0
+		return g.timeFor(t) <= max(remaining, 0) && !wouldStartLate
 	}
 	isAvoided := func(t *target) bool { return t.urgency() == inDepth && avoided.has(t.workload, t.kinds) }
 	isWanted := func(t *target) bool { return fits(t) && !isAvoided(t) }
@@ -168,17 +157,7 @@ func (g *Generator) nextCycle(earlier []Cycle, remaining time.Duration, age clus
 			return Cycle{}, false
 		}
 	}
-	if first.activity().name == sweeping {
-		g.sweep.cycles++
-	}
-	if first.isRace {
-		g.races.cycles++
-	}
-	c := writeChain(g.service, first, avoided, remaining)
-	if first.isSolo {
-		c.LeftOpen = g.proofs.leftOpen(first)
-	}
-	return c, true
+	return writeChain(g.service, first, avoided, remaining), true
 }
 
 // canFollow reports whether a target can run on the cluster of some earlier cycles.

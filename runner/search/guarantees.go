@@ -20,18 +20,7 @@ const (
 	measuringLoad = 1200 * time.Millisecond
 	// A held fault begins only if the search has at least holdFactor times its duration left.
 	holdFactor = 3
-	// The tests of the guarantees wait behind the sweep and the races only until the time of the search divided by verdictShare is left.
-	// One chain in front of them may overrun up to that part of the remaining time.
-	verdictShare = 3
 )
-
-// isVerdictDue reports whether the tests of the guarantees can wait no longer, given the remaining time of the search. The head starts
-// alone do not ensure that, because they count neither the survey nor the starts of clusters. A campaign that has failed has its
-// verdict already.
-func (s *service) isVerdictDue(remaining time.Duration) bool {
-	isWaiting := slices.ContainsFunc(s.table.guarantees, func(t *target) bool { return t.urgency() == forVerdict })
-	return isWaiting && !s.hasFailed && remaining < s.For/verdictShare
-}
 
 // addGuaranteeTests adds a short cycle for each guarantee of the service. The first ones also measure the failover, and record a
 // profile under a steady load.

@@ -28,7 +28,7 @@ func (set *requestSet) addRecoveries(record metrics.Record) {
 		hasEndedCaller := func(w history.FaultWindow) bool {
 			return harshness.EndsNodes(w) && slices.Contains(w.Nodes, s.cluster.members(r.From)[0])
 		}
-		_, isOfOperation := s.firstTries[r.String()]
+		_, isOfOperation := s.causes[r.String()]
 		isNew := !set.isKnown[r.String()]
 		mayBeOfRestart := !isOfOperation && !r.IsHandshake && (isNew || classOf(r) == rarities)
 		if isTarget && mayBeOfRestart && s.Surveys && slices.ContainsFunc(record.FaultWindows, hasEndedCaller) {

@@ -12,6 +12,8 @@ import (
 const (
 	// requestWait is how long a first try waits for its request. It outlasts the usual pause of a second after an error.
 	requestWait = 1200 * time.Millisecond
+	// roundOverhead is the time of a round besides its operations.
+	roundOverhead = 50 * time.Millisecond
 	// quickRound bounds a round whose callers learn their outcomes at once.
 	quickRound = 4 * time.Second
 	// usualTimeout outlasts the timeouts that most applications choose.

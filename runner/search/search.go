@@ -90,7 +90,6 @@ const (
 	overlapping      = "overlaps"
 	waiting          = "long faults"
 
-	sweeping          = "sweep"
 	atRequests        = "requests"
 	emptyingPools     = "repeated requests"
 	delayingRequests  = "slow requests"

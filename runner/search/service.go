@@ -28,8 +28,7 @@ type service struct {
 
 	hasFailed bool // a cycle has failed the campaign
 
-	firstTries  map[string]sweepTry // by request: the first operation that causes it
-	soloCallers []*target           // that end a caller while such an operation runs alone
+	causes map[string]profile.Operation // by request: the first operation that causes it
 }
 
 func newService(c Config) *service {

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"chaosctl/metrics"
 	"chaosctl/metrics/profile"
 )
 
@@ -20,8 +19,7 @@ const (
 	everyday                   // a common fault on a role, a link or a request
 	profiling                  // the try finds further targets, or takes so long that it must begin early
 	forVerdict                 // the verdict needs the try, as for the test of a guarantee
-	swept                      // the try belongs to the head start of the sweep
-	paired                     // the try is an early race, which follows the first chain of the sweep
+	swept                      // the try stands in for the sweep, where no operation can run alone
 	lengthy                    // the try mostly waits, and so runs beside the sweep
 )
 
@@ -39,8 +37,6 @@ type setup struct {
 	observes       profile.Subject
 	isAlone        bool // the cycle has one move
 	isSolo         bool // one operation runs at a time
-	isRace         bool // two operations meet in each round
-	isAtFailure    bool // another outcome at its request has stalled or failed the campaign, so it would probably end its chain
 	hasLargeValues bool
 	ownsCluster    bool // the cluster has one cycle
 }
@@ -50,7 +46,6 @@ type target struct {
 	name   string   // empty if results do not list it
 	covers string   // the name of another target, for which its try counts too; may be empty
 	kinds  []string // of its fault, as in metrics.KindsIn
-	aim    sweepAim // zero unless one operation runs alone
 	setup
 	write     func(*move) // adds the faults of one try to a move
 	round     sharedRound
@@ -66,11 +61,6 @@ type target struct {
 	pending int       // tries that are booked, and have no record yet
 	hits    int       // tries whose fault had an effect
 
-	isStalled   bool // the cycle of a pending try waits for the service to get over it
-	hasFailed   bool // a try has failed the campaign
-	isPostponed bool // it would mostly repeat the failure of another try
-
-	damage metrics.Signature // in the database, at which its last try has stalled, or which that has left open
 }
 
 func (t *target) activity() *branch { return t.path[0] }
@@ -119,7 +109,6 @@ type branch struct {
 	children []*branch
 	target   *target // of a leaf
 	spent    time.Duration
-	granted  time.Duration // the part of spent that does not count against its share
 	// saving is the fraction by which the last cycle of the branch was shorter than estimated, as when callers give up early.
 	// It shortens the planned times.
 	saving float64
@@ -135,7 +124,7 @@ func (b *branch) progress() float64 { return b.progressAfter(0) }
 
 // progressAfter returns the progress that the branch would have after a further cost.
 func (b *branch) progressAfter(cost time.Duration) float64 {
-	return float64(max(0, b.spent-b.granted)+cost+time.Second) / cmp.Or(b.share, 1)
+	return float64(max(0, b.spent)+cost+time.Second) / cmp.Or(b.share, 1)
 }
 
 // choose returns an accepted target below the branch, or nil. At each level, it enters the child with the least progress that has one.
@@ -202,13 +191,13 @@ func (tb *table) awaits(least priority) bool {
 
 // next returns the accepted target that should begin the next cycle, or nil. It takes the first of these groups that has one:
 //
-//  1. The lengthy tries and the early races, once the sweep has begun, and then the sweep during its head start.
+//  1. The lengthy tries, and then those that stand in for the sweep.
 //  2. The targets that the verdict needs, in a fixed order.
 //  3. The silent faults with the priority profiling.
 //  4. The other first tries, by priority. With a price, they form one group.
 //  5. All targets that may be tried in depth.
 func (tb *table) next(accepts func(*target) bool) *target {
-	for _, p := range []priority{lengthy, paired, swept} {
+	for _, p := range []priority{lengthy, swept} {
 		if t := tb.root.choose(func(t *target) bool { return t.urgency() == p && accepts(t) }); t != nil {
 			return t
 		}

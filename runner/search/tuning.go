@@ -66,7 +66,7 @@ func defaultTuning() Tuning {
 			onRoles: 1, onLinks: 1, overlapping: 1, waiting: 1, filling: 1, catchingUp: 1,
 			atSteps: 0.75, atRareSteps: 1, failingCalls: 1.5, atCrashPoints: 1, atFunctions: 1, atActions: 1,
 			atRequests: 1, emptyingPools: 1, delayingRequests: 1, silencingRequests: 1, atCallers: 1, atRecoveries: 1,
-			sweeping: 16, firstOutages: 16, racing: 4,
+			firstOutages: 16,
 		},
 		SingleNodeShares: map[string]float64{
 			atCrashPoints: 5, failingCalls: 2, atSteps: 0.5, atRareSteps: 0.5, atFunctions: 0.25, atActions: 0.25, overlapping: 0.5,

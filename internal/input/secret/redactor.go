@@ -37,6 +37,14 @@ func (r *Redactor) Finds(name string) bool {
 	return r.HasSecrets() && r.LearnedText(r.text.replace(name)) != name
 }
 
+// Pattern returns a name with a * in place of each secret. That still matches the request or the table whose name contains a password.
+func (r *Redactor) Pattern(name string) string {
+	if !r.HasSecrets() {
+		return name
+	}
+	return strings.ReplaceAll(r.LearnedText(r.text.replace(name)), Marker, "*")
+}
+
 // NewRedactor returns nil if there are no values.
 func NewRedactor(values ...string) *Redactor { return newRedactor(values, shortPart) }
 

@@ -12,7 +12,7 @@ import (
 
 // Format is the number that this program writes under the key "format". Raise it when the shape of a file or a rule of judging
 // changes: cycles of an older format keep their stored verdict. A new shape also needs a migration in the package oldformat.
-const Format = 9
+const Format = 10
 
 // The values of the key "schema". They change only if other programs, such as dashboards, can no longer read the files.
 const (

@@ -26,6 +26,7 @@ const (
 // Selection collects the lines of a kind that a role has not logged while it was healthy.
 type Selection struct {
 	Start  time.Time                // of the cycle
+	Until  time.Time                // It leaves out later lines, unless it is zero.
 	Redact func(text string) string // removes secrets
 
 	healthy map[roleKind]bool
@@ -59,7 +60,7 @@ func (s *Selection) AddLogs(logs []Log, disturbed time.Time) {
 	for _, log := range logs {
 		for l := range log.lines(math.MaxInt64) {
 			switch {
-			case l.isStart:
+			case l.isStart, !s.Until.IsZero() && l.at.After(s.Until):
 			case l.at.IsZero():
 				s.Add(log, l.text, history.Never)
 			case !l.at.Before(disturbed) && !l.at.Before(s.Start):

@@ -28,8 +28,8 @@ type Call struct {
 	// HasNewSession makes the user log in again for this operation alone, if the service has logins.
 	HasNewSession bool
 
-	Cue *load.Cue // nil outside of a race
-	// Choices is the Seed of the first operation of a race, so that the second one picks the same of a few things, such as products.
+	Cue *load.Cue // nil outside of the sweep
+	// Choices lets several operations pick the same of a few things, such as products. It may be 0.
 	Choices uint64
 }
 

@@ -131,12 +131,13 @@ func (w *workload) beginAgain(earlier history.Operation, c load.Call, isRetry bo
 func (w *workload) beginCued(name string, c load.Call, cue *load.Cue) load.Request {
 	a := w.draw(w.named(name), w.namespace, c.Index)
 	a.Cue = cue
+	a.Choices = cue.Choices
+	cue.Began(c.Index)
 	switch {
-	case cue == nil:
 	case cue.First == nil:
 		w.leading = a.Call
 	case cue.IsOtherClient:
-		a.Choices = w.leading.Seed
+		a.Choices = cmp.Or(cue.Choices, w.leading.Seed)
 	default:
 		a.Key = w.leading.Key
 		a.Seed = w.leading.Seed

@@ -114,7 +114,8 @@ func mechanisms() packages {
 
 // engine is the part of runner that gets all built-ins from a registry.
 func engine() packages {
-	return inRunner(".", "action", "assertions", "clients", "crashplan", "cycle", "effects", "fleet", "injection", "leases", "liveness",
+	return inRunner(".", "action", "assertions", "clients", "crashplan", "cycle", "effects", "fleet", "injection", "sweep", "sweep/rows",
+		"leases", "liveness",
 		"profiler", "providers", "race", "repeat", "reproducer", "schedule", "search", "suite")
 }
 

@@ -60,9 +60,15 @@ func TestPlainSearchFindsABlindRetry(t *testing.T) {
 func TestPlainSearchNoticesABypass(t *testing.T) {
 	t.Parallel()
 	w := newPlainCheckout(t, "$(cat {{.Folder}}/real)")
-	r := w.runCommand(t, w.confinedUser(t, "run", "--system", "checkout.yaml", "--cycles", "1"))
+	r := w.runCommand(t, w.confinedUser(t, "run", "--system", "checkout.yaml", "--cycles", "2"))
 	isBypass := func(gap string) bool { return strings.Contains(gap, "to provider") && strings.Contains(gap, "bypass") }
-	if gaps := r.records(t)[0].Profile.Gaps; !slices.ContainsFunc(gaps, isBypass) {
+	var gaps []string
+	for _, record := range r.records(t) {
+		if record.Profile != nil {
+			gaps = append(gaps, record.Profile.Gaps...)
+		}
+	}
+	if !slices.ContainsFunc(gaps, isBypass) {
 		t.Errorf("the profile has the gaps %q", gaps)
 	}
 }

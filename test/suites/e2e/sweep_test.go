@@ -28,7 +28,7 @@ func TestSweepFindsANewKeyOnTheFirstCluster(t *testing.T) {
 
 func TestSearchThatEndsBeforeItsSweepSaysHowLongItNeeds(t *testing.T) {
 	t.Parallel()
-	s := checkoutProject(t).ask(3, "run", "--system", "checkout.yaml", "--cycles", "1")
+	s := checkoutProject(t).ask(3, "run", "--system", "checkout.yaml", "--for", "1s")
 	if reasons := strings.Join(s.Reasons, "\n"); !strings.Contains(reasons, "the search needs --for") {
 		t.Errorf("the reasons are %q", reasons)
 	}

@@ -1,0 +1,219 @@
+package sweep
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"chaosctl/cluster/sqlstate"
+	"chaosctl/runner/sweep/rows"
+)
+
+// leastUniqueID is the length from which an id, such as a UUID, names its row in any column.
+const leastUniqueID = 16
+
+// ledger gives each change to the run that has caused it.
+//
+// Suppose that order 17 adds a row to an outbox. While order 19 runs, a worker marks that row as sent, and inserts an invoice in the same
+// transaction. The first change names order 17 by its row, and the second one by its transaction. So both join order 17 as late changes,
+// and nothing has had to wait for the worker.
+type ledger struct {
+	byKey  map[int]*run
+	byID   map[string][]insertion
+	latest *run
+
+	// An operation makes a shared kind of change to the rows of an earlier one, as to the basket of its user.
+	isShared map[rows.Kind]bool
+	// A background kind has come while no operation ran. An anonymous one of those is work of an operation that names none.
+	isBackground, isAnonymous map[rows.Kind]bool
+	// A late kind has joined an undisturbed run after its response. A slow one has taken longer than a try gets.
+	isLate, isSlow map[rows.Kind]bool
+
+	// unowned has the movements of numbers that belong to no run.
+	unowned []movement
+	// backlog has the first late change of each run, in the order of their arrival.
+	backlog []arrival
+}
+
+type insertion struct {
+	table string
+	owner *run
+}
+
+type movement struct {
+	rows.Difference
+	at time.Duration
+}
+
+type arrival struct {
+	of *run
+	at time.Duration
+}
+
+// sighting is a change, with the run in whose step it was seen. That is nil between steps.
+type sighting struct {
+	Change
+	during *run
+	at     time.Duration
+}
+
+func newLedger() *ledger {
+	return &ledger{
+		byKey: map[int]*run{}, byID: map[string][]insertion{},
+		isShared: map[rows.Kind]bool{}, isBackground: map[rows.Kind]bool{}, isAnonymous: map[rows.Kind]bool{},
+		isLate: map[rows.Kind]bool{}, isSlow: map[rows.Kind]bool{},
+	}
+}
+
+func newer(a, b *run) *run {
+	if a == nil || b != nil && b.began > a.began {
+		return b
+	}
+	return a
+}
+
+// named returns the newest run whose key, row or id a change has. The rows of a user's first run name nobody, since all later runs use them.
+func (l *ledger) named(c Change) (owner *run) {
+	owner = l.byKey[c.Key]
+	if c.Action() != rows.Insert {
+		for _, in := range l.byID[c.OldID] {
+			if in.table == c.Table {
+				owner = newer(owner, in.owner)
+			}
+		}
+		return owner
+	}
+	for column, cell := range c.New {
+		for _, in := range l.byID[cell.Value()] {
+			if len(cell.Value()) >= leastUniqueID || refersTo(column, in.table) {
+				owner = newer(owner, in.owner)
+			}
+		}
+	}
+	return owner
+}
+
+// refersTo reports whether a column has the name of a table, as order_id and payload.orderId have that of shop_orders.
+func refersTo(column, table string) bool {
+	last := func(name string) string { return name[strings.LastIndexAny(name, "._")+1:] }
+	stem := last(strings.TrimSuffix(sqlstate.SnakeCase(column), "_id"))
+	word := last(sqlstate.SnakeCase(table))
+	return stem != "" && slices.Contains([]string{stem, stem + "s", stem + "es", strings.TrimSuffix(stem, "y") + "ies"}, word)
+}
+
+// add takes the changes of one reading. While it learns, it also finds the shared kinds. It returns the changes that name no run.
+func (l *ledger) add(all []sighting, limit time.Duration, isLearning bool) (unnamed []sighting) {
+	for i, s := range all {
+		kind := s.Kind()
+		owner := l.named(s.Change)
+		if owner == nil || owner.isFirst && owner != s.during {
+			owner = l.ownerOfTransaction(all, i)
+		}
+		mayBePrompt := s.during != nil && !s.IsOfWorker && !l.isBackground[kind]
+		if isLearning && mayBePrompt && owner != nil && owner != s.during {
+			l.isShared[kind] = true
+		}
+		// Any other change of an older run is a repair by the application's own process.
+		isOfStep := owner == nil || owner.isReference || l.isShared[kind] || l.transactionNames(all, i, s.during)
+		switch {
+		case mayBePrompt && (owner == s.during || isOfStep):
+			l.give(s.during, s)
+		case l.isAnonymous[kind]:
+			l.giveLate(l.latest, s, limit)
+			l.latest.anonymous++
+		case owner != nil:
+			l.giveLate(owner, s, limit)
+		default:
+			unnamed = append(unnamed, s)
+			for _, d := range rows.Movements([]rows.Change{s.Change.Change}) {
+				l.unowned = append(l.unowned, movement{d, s.at})
+			}
+		}
+	}
+	return unnamed
+}
+
+func (l *ledger) transactionNames(all []sighting, position int, r *run) bool {
+	return r != nil && slices.ContainsFunc(all, func(s sighting) bool { return s.Transaction == all[position].Transaction && l.byKey[s.Key] == r })
+}
+
+// ownerOfTransaction returns the only run that the other changes of a transaction name, or nil. A batch cannot be divided.
+func (l *ledger) ownerOfTransaction(all []sighting, position int) (owner *run) {
+	for _, other := range all {
+		if other.Transaction != all[position].Transaction || other.at != all[position].at {
+			continue
+		}
+		switch named := l.named(other.Change); {
+		case named == nil, named.isFirst && named != other.during:
+		case owner != nil && owner != named:
+			return nil
+		default:
+			owner = named
+		}
+	}
+	return owner
+}
+
+func (l *ledger) give(r *run, s sighting) {
+	r.changes = append(r.changes, s.Change.Change)
+	if s.Action() == rows.Insert && !r.isFirst {
+		l.byID[s.NewID] = append(l.byID[s.NewID], insertion{s.Table, r})
+	}
+}
+
+// giveLate keeps an overdue change out of a baseline if its kind usually comes in time. It is work for a later run, at a row that both share.
+func (l *ledger) giveLate(r *run, s sighting, limit time.Duration) {
+	kind := s.Kind()
+	isOverdue := s.at > l.turnOf(r)+limit
+	if isOverdue && l.isLate[kind] && !l.isSlow[kind] && r.isReference {
+		return
+	}
+	s.IsLate = true
+	l.give(r, s)
+	if r.lag == 0 {
+		r.lag = max(s.at-r.ended, time.Millisecond)
+		l.backlog = append(l.backlog, arrival{r, s.at})
+	}
+	if !isOverdue {
+		r.workTime = s.at - r.ended
+	}
+	if r.isReference {
+		l.isLate[kind] = true
+	}
+	if r.isReference && isOverdue {
+		l.isSlow[kind] = true
+	}
+}
+
+// turnOf returns when the workers could have begun with a run: at its end, or once they had reached the runs before it.
+func (l *ledger) turnOf(r *run) time.Duration {
+	for _, a := range slices.Backward(l.backlog) {
+		if a.at <= r.ended {
+			break
+		}
+		if a.of.began < r.began && (r.lag == 0 || a.at <= r.ended+r.lag) {
+			return a.at
+		}
+	}
+	return r.ended
+}
+
+// classify finds the background kinds in the changes of the learning: those that have come between steps, and those that not each
+// undisturbed run of an operation makes.
+func (l *ledger) classify(all []sighting, subjects []*subject) {
+	seen := map[*run]map[rows.Kind]bool{}
+	for _, s := range all {
+		if seen[s.during] == nil {
+			seen[s.during] = map[rows.Kind]bool{}
+		}
+		seen[s.during][s.Kind()] = true
+	}
+	for _, s := range all {
+		isUsualIn := func(o *subject) bool {
+			return len(o.runs) > 0 && !slices.ContainsFunc(o.runs, func(r *run) bool { return !seen[r][s.Kind()] })
+		}
+		if s.during == nil || s.during.isReference && !slices.ContainsFunc(subjects, isUsualIn) {
+			l.isBackground[s.Kind()] = true
+		}
+	}
+}

@@ -1,0 +1,212 @@
+package rows
+
+import (
+	"math"
+	"regexp"
+	"slices"
+	"strings"
+
+	"chaosctl/cluster/sqlstate"
+)
+
+// logTable is the only list of names. It excuses extra rows, and never a missing one.
+var logTable = regexp.MustCompile(`(^|[_.])(log|audit\w*|activity|activities|history|histories|event|visit|attempt|trail)s?($|[_.])`)
+
+// The excuses. A difference with one of them is listed, and fails only with all_or_nothing: true.
+const (
+	isReaction = "a reaction"
+	isCanceled = "canceled by the application"
+	isLog      = "a log"
+	isUnshown  = "never shown"
+	isOnlyTime = "only a time"
+)
+
+// Try is the evidence of one disturbed run.
+type Try struct {
+	Changes []Change
+	// Usual is the baseline of the steps that were sent. UntilHit ends with the disturbed step, which is Step.
+	Usual, UntilHit *Baseline
+	Step            int
+
+	// SawError is set if the client got an error. IsOwnRetry is set if it then tried again, although its description does not.
+	SawError, IsOwnRetry bool
+
+	// IsShown reports whether a step that only reads has used a table.
+	IsShown func(table string) bool
+	// Later has the movements of older rows since the try that no undisturbed run would have made.
+	Later []Difference
+}
+
+// Judge returns the differences of a try. Those without an excuse are damage.
+func Judge(t Try) []Difference {
+	j := judge{Try: t, ownRows: map[rowID]bool{}}
+	for _, c := range t.Changes {
+		if c.Action() == Insert {
+			j.ownRows[rowID{c.Table, c.NewID}] = true
+		}
+	}
+	j.marks = j.findMarks()
+	all := t.Usual.Compare(t.Changes)
+	all = slices.DeleteFunc(slices.Clone(all), func(d Difference) bool { return j.isNoDifference(d, all) })
+	hasCanceled := len(all) > 0 && j.hasCanceled()
+	for i, d := range all {
+		all[i].Excuse = j.excuse(d)
+		// A cancellation explains no second set of rows, unless the client has asked twice.
+		if all[i].Excuse == "" && hasCanceled && (d.How != Extra || t.SawError) {
+			all[i].Excuse = isCanceled
+		}
+	}
+	return all
+}
+
+// Damage returns the differences without an excuse.
+func Damage(all []Difference) []Difference {
+	return slices.DeleteFunc(slices.Clone(all), func(d Difference) bool { return d.Excuse != "" })
+}
+
+type judge struct {
+	Try
+	ownRows map[rowID]bool
+	marks   map[column]bool
+}
+
+// findMarks returns the columns in which the application has canceled, soft-deleted or reversed a row of this try. Such a row ends with
+// a value that the step never writes, after the try has begun its table in the usual way.
+func (j judge) findMarks() map[column]bool {
+	finals := map[rowID]Row{}
+	for _, c := range net(j.Changes) {
+		finals[rowID{c.Table, c.NewID}] = c.New
+	}
+	marks := map[column]bool{}
+	isBegun := map[string]bool{}
+	for _, c := range j.Changes {
+		id := rowID{c.Table, c.NewID}
+		if !j.ownRows[id] || c.New == nil || !c.IsLate && c.Step > j.Step {
+			continue
+		}
+		unusual := slices.DeleteFunc(c.written(), func(name string) bool { return !j.isUnusual(c, name) })
+		for _, name := range unusual {
+			if isBegun[c.Table] && finals[id][name].text == c.New[name].text {
+				marks[column{c.Table, name}] = true
+			}
+		}
+		isBegun[c.Table] = isBegun[c.Table] || len(unusual) == 0
+	}
+	return marks
+}
+
+// isUnusual reports whether no undisturbed run writes a value. Another amount is no mark, unless it reverses a usual one.
+func (j judge) isUnusual(c Change, name string) bool {
+	at := column{c.Table, name}
+	cell := c.New[name]
+	usual := j.UntilHit.values[at]
+	isMasked := j.UntilHit.isMasked[site{at, Insert}] || j.UntilHit.isMasked[site{at, Update}]
+	switch {
+	case cell.raw == "", usual[cell.text], isMasked:
+		return false
+	case len(usual) == 0, cell.isTime:
+		return true
+	case strings.Contains(cell.text, keyMark):
+		return false
+	case cell.hasAmount:
+		isFlag := c.Action() == Update && (j.SawError || !j.UntilHit.isUpdated[at])
+		return isFlag || usual["-"+cell.text] || usual[strings.TrimPrefix(cell.text, "-")]
+	}
+	return true
+}
+
+// hasCanceled reports whether the application has marked its rows, and has restored the older ones.
+func (j judge) hasCanceled() bool {
+	isRestoredFrom := func(step int) bool {
+		older := slices.DeleteFunc(slices.Clone(j.Changes), func(c Change) bool {
+			return j.ownRows[rowID{c.Table, c.NewID}] || !c.IsLate && c.Step < step
+		})
+		left := j.Usual.differences(nil, j.Usual.factsOf(net(older)))
+		return !slices.ContainsFunc(left, func(d Difference) bool { return !j.isNoDifference(d, left) && j.excuse(d) == "" })
+	}
+	return len(j.marks) > 0 && (isRestoredFrom(j.Step) || isRestoredFrom(0))
+}
+
+// isNoDifference reports whether a correct application may have a difference even if each one is to fail.
+func (j judge) isNoDifference(d Difference, all []Difference) bool {
+	return j.countsWrites(d) || j.isCorrected(d) || isUpsert(d, all)
+}
+
+// countsWrites reports whether a number is a version, which grows by one with other changes, or counts the attempts of a worker.
+func (j judge) countsWrites(d Difference) (counts bool) {
+	for _, c := range j.Changes {
+		if c.Table != d.Table || !slices.Contains(c.updated(), d.Column) {
+			continue
+		}
+		isJob := c.IsLate && j.ownRows[rowID{c.Table, c.NewID}] && d.How != Lacks
+		hasOther := slices.ContainsFunc(c.updated(), func(name string) bool { return name != d.Column && !c.New[name].isTime })
+		if c.delta(d.Column) != 1 || !hasOther && !isJob {
+			return false
+		}
+		counts = true
+	}
+	return counts
+}
+
+// isCorrected reports whether later movements have made up for a number of an older row. One recount mends several tries at once.
+func (j judge) isCorrected(d Difference) bool {
+	const tolerance = 1e-6
+	if d.Surplus == 0 {
+		return false
+	}
+	return slices.ContainsFunc(j.Later, func(later Difference) bool {
+		times := -later.Surplus / d.Surplus
+		return later.Place == d.Place && times > 1-tolerance && math.Abs(times-math.Round(times)) < tolerance
+	})
+}
+
+// isUpsert reports whether a difference is a part of an insert in place of the usual update of its table, or the reverse. Which of them a
+// run makes depends on what earlier ones have left, such as an empty basket.
+func isUpsert(d Difference, all []Difference) bool {
+	isCounterpart := func(other Difference) bool {
+		hasOpposite := d.How == Lacks && other.How == Extra || d.How == Extra && other.How == Lacks
+		isOfRow := func(d Difference) bool { return d.Action == Insert && d.Column == "" }
+		return other.Table == d.Table && hasOpposite && (isOfRow(d) && other.Action == Update || d.Action == Update && isOfRow(other))
+	}
+	return slices.ContainsFunc(all, isCounterpart)
+}
+
+// excuse returns why a difference is only listed, or "".
+func (j judge) excuse(d Difference) string {
+	at := column{d.Table, d.Column}
+	isNewRow := d.How == Extra && d.Action == Insert
+	switch {
+	case d.lacksTime && len(j.Usual.Compare(j.beforeHit())) > 1:
+		return isOnlyTime
+	case isNewRow && !j.Usual.getsRows[d.Table], d.How == Extra && !j.Usual.tables[d.Table],
+		d.How == Extra && d.Action == Update && !j.Usual.isUpdated[at]:
+		return isReaction
+	case j.marks[at] && !j.Usual.isUpdated[at], isNewRow && j.isMarked(d.Table), isNewRow && j.SawError && len(j.marks) > 0:
+		return isReaction
+	case isNewRow && j.Usual.isLog(d.Table):
+		return isLog
+	case isNewRow && j.IsOwnRetry && !j.IsShown(d.Table):
+		return isUnshown
+	}
+	return ""
+}
+
+// beforeHit returns the changes of the earlier steps. If only a time is missing after those, it is the whole point, as in a soft deletion.
+func (j judge) beforeHit() []Change {
+	return slices.DeleteFunc(slices.Clone(j.Changes), func(c Change) bool { return c.IsLate || c.Step >= j.Step })
+}
+
+func (j judge) isMarked(table string) bool {
+	for at := range j.marks {
+		if at.table == table {
+			return true
+		}
+	}
+	return false
+}
+
+// isLog requires other work beside the table, because an operation may have no other purpose than to record an event.
+func (b *Baseline) isLog(table string) bool {
+	hasLogName := logTable.MatchString(sqlstate.SnakeCase(table)) && !sqlstate.Object{Table: table}.SuggestsLedger()
+	return hasLogName && len(b.tables) > 1
+}

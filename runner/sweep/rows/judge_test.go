@@ -1,0 +1,125 @@
+package rows_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"chaosctl/internal/input/opkey"
+	"chaosctl/runner/sweep/rows"
+)
+
+// changesOf reads the changes of a run, one in each line: a table, the old row or -, an arrow, and the new row or -. A worker's line
+// begins with "late". KEY stands for the key of the run, and ID for its number.
+func changesOf(t *testing.T, text string, run int) (all []rows.Change) {
+	t.Helper()
+	stored := time.Date(2027, 1, 9, 12, 0, run, 0, time.UTC)
+	text = strings.NewReplacer(
+		"KEY", fmt.Sprint("chaos-c1.", run), "ID", fmt.Sprint(100+run), "NOW", stored.Format(time.DateTime), "'", `"`,
+	).Replace(text)
+	for line := range strings.Lines(text) {
+		var c rows.Change
+		line, c.IsLate = strings.CutPrefix(strings.TrimSpace(line), "late ")
+		var sides string
+		c.Table, sides, _ = strings.Cut(line, " ")
+		before, after, _ := strings.Cut(sides, " > ")
+		for row, side := range map[*rows.Row]string{&c.Old: before, &c.New: after} {
+			var err error
+			if side != "-" {
+				*row, _, err = rows.Parse([]byte(side), opkey.NewFinder("chaos-c1"), stored)
+			}
+			if err != nil {
+				t.Fatalf("%s: %v", line, err)
+			}
+		}
+		c.Identify([]string{"id"})
+		all = append(all, c)
+	}
+	return all
+}
+
+func TestJudge(t *testing.T) {
+	const (
+		order   = "orders - > {'id':ID,'key':'KEY','status':'new','total':80,'at':'NOW'}\n"
+		second  = "orders - > {'id':9ID,'key':'KEY','status':'new','total':80,'at':'NOW'}\n"
+		item    = "items - > {'id':ID,'order_id':ID,'count':2}\n"
+		stock   = "stock {'id':1,'left':ID9} > {'id':1,'left':ID7}\n"
+		audit   = "audit_log - > {'id':ID,'what':'ordered'}\n"
+		paid    = "late orders {'id':ID,'status':'new'} > {'id':ID,'status':'paid'}\n"
+		job     = "jobs - > {'id':ID,'key':'KEY','attempts':0}\n"
+		attempt = "late jobs {'id':ID,'attempts':0} > {'id':ID,'attempts':1}\n"
+		cancel  = "orders {'id':ID,'status':'new'} > {'id':ID,'status':'canceled'}\n"
+	)
+	for _, c := range []struct {
+		name, usual, got string
+		try              rows.Try
+		want             string
+	}{
+		{name: "the same rows with other ids and times", usual: order + item + stock, got: order + item + stock},
+		{name: "a missing row", usual: order + item, got: order, want: "lacks items"},
+		{name: "a second row", usual: order, got: order + second, want: "extra orders"},
+		{name: "a higher total", usual: order, got: strings.Replace(order, "80", "100", 1), want: "wrong orders.total"},
+		{name: "a number that has moved twice", usual: stock, got: "stock {'id':1,'left':9} > {'id':1,'left':5}", want: "extra stock.left"},
+		{
+			name:  "an amount in JSON",
+			usual: "users {'id':1,'wallet':{'credit':ID0}} > {'id':1,'wallet':{'credit':ID4}}",
+			got:   "users {'id':1,'wallet':{'credit':0}} > {'id':1,'wallet':{'credit':8}}", want: "extra users.wallet.credit",
+		},
+		{
+			name:  "a date that has moved twice",
+			usual: "plans {'id':ID,'ends':'2027-03-01'} > {'id':ID,'ends':'2027-03-11'}",
+			got:   "plans {'id':ID,'ends':'2027-03-01'} > {'id':ID,'ends':'2027-03-21'}", want: "extra plans.ends",
+		},
+		{name: "a status that the worker has not set", usual: order + paid, got: order, want: "lacks orders.status"},
+		{name: "a second row in a log", usual: order + audit, got: order + audit + strings.Replace(audit, "ID", "9ID", 1)},
+		{name: "a missing row in a log", usual: order + audit, got: order, want: "lacks audit_log"},
+		{name: "a row that only notes the error", usual: order, got: order + "errors - > {'id':1,'text':'deadlock'}"},
+		{
+			name: "a further attempt of a job", usual: order + job + attempt,
+			got: order + job + attempt + "late jobs {'id':ID,'attempts':1} > {'id':ID,'attempts':2}",
+		},
+		{name: "an insert in place of the usual update", usual: order + stock, got: order + "stock - > {'id':2,'left':7}"},
+		{name: "a canceled order", usual: order + stock, got: order + cancel, try: rows.Try{SawError: true}},
+		{
+			name: "a canceled order that keeps its stock", usual: order + stock + item, got: order + stock + cancel,
+			try: rows.Try{SawError: true}, want: "lacks items",
+		},
+		{
+			name: "a number that a recount has mended", usual: order + stock, got: order,
+			try: rows.Try{Later: rows.Movements(changesOf(t, stock, 9))},
+		},
+		{name: "a leftover that no step shows", usual: order + item, got: second + order + item, try: rows.Try{SawError: true, IsOwnRetry: true}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			usual := rows.Learn([][]rows.Change{changesOf(t, c.usual, 1), changesOf(t, c.usual, 2), changesOf(t, c.usual, 3)})
+			c.try.Usual, c.try.UntilHit = usual, usual
+			c.try.Changes = changesOf(t, c.got, 7)
+			c.try.IsShown = func(string) bool { return false }
+			var got []string
+			for _, d := range rows.Damage(rows.Judge(c.try)) {
+				got = append(got, fmt.Sprint(d.How, " ", d.Place))
+			}
+			if strings.Join(got, ", ") != c.want {
+				t.Errorf("the damage is %q, want %q", got, c.want)
+			}
+		})
+	}
+}
+
+func TestVaryingRowsMustNotBeAbsent(t *testing.T) {
+	withItems := func(count int) []rows.Change {
+		text := "orders - > {'id':ID,'key':'KEY'}\n"
+		for i := range count {
+			text += fmt.Sprintf("items - > {'id':%dID,'order_id':ID}\n", i+1)
+		}
+		return changesOf(t, text, count)
+	}
+	usual := rows.Learn([][]rows.Change{withItems(2), withItems(4), withItems(3)})
+	if got := usual.Compare(withItems(1)); len(got) != 0 {
+		t.Errorf("one item differs: %v", got)
+	}
+	if got := usual.Compare(withItems(0)); len(got) != 1 || got[0].How != rows.Lacks || len(usual.VaryingTables()) != 0 {
+		t.Errorf("no item gives %v, and %v is left out", got, usual.VaryingTables())
+	}
+}

@@ -1,0 +1,153 @@
+package sweep_test
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"chaosctl/faults"
+	"chaosctl/faults/fault"
+	"chaosctl/metrics/history"
+	"chaosctl/runner/load/application"
+	"chaosctl/runner/sweep"
+)
+
+const limit = 5 * time.Second
+
+// search sweeps a shop with lost responses and lost requests, until a time after which no try is judged.
+func search(t *testing.T, cutoff time.Duration, order func(s *shop, key string) bool) (*shop, sweep.Result) {
+	t.Helper()
+	o := &sweep.Order{Roles: map[string]sweep.Role{"web": {Name: "web", Selector: "0"}, "db": {Name: "db", Selector: "1"}}}
+	for _, name := range []string{"drop_acks", "reset_connections"} {
+		f, err := fault.Parse(faults.Builtin(), name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		o.Outcomes = append(o.Outcomes, sweep.Outcome{Name: name, Target: fault.OnRequest, Fault: f})
+	}
+	s := &shop{t: t, began: time.Now(), order: order, stored: map[string]bool{}}
+	result, err := sweep.Search(t.Context(), s, sweep.Config{
+		Operations: []application.Operation{{Name: "order", Steps: 1}}, ComparesRows: true, Limit: limit, Until: cutoff, Cutoff: cutoff,
+	}, o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s, result
+}
+
+func swallowsError(s *shop, key string) bool {
+	if !s.write(key, "orders") {
+		return false
+	}
+	s.write(key, "items")
+	return true
+}
+
+// repairsAfter swallows the error too, but a reconciler adds the item.
+func repairsAfter(delay time.Duration) func(*shop, string) bool {
+	return func(s *shop, key string) bool {
+		isAcknowledged := swallowsError(s, key)
+		if isAcknowledged && !s.stored["items"+key] {
+			s.insert(key, "items", delay)
+		}
+		return isAcknowledged
+	}
+}
+
+func TestSearchFindsExactlyTheBugs(t *testing.T) {
+	t.Parallel()
+	const lostItem = "reset_connections at INSERT INTO items: acknowledged, but incomplete"
+	for name, c := range map[string]struct {
+		order func(s *shop, key string) bool
+		want  string
+	}{
+		"a transaction":            {order: func(s *shop, key string) bool { return s.write(key, "orders", "items") }},
+		"a retry that completes":   {order: func(s *shop, key string) bool { return s.write(key, "orders") && s.write(key, "items") }},
+		"a swallowed error":        {swallowsError, lostItem},
+		"a repair within its time": {order: repairsAfter(limit - time.Second)},
+		"a repair that is late":    {repairsAfter(4 * limit), lostItem},
+		"a refused retry": {
+			func(s *shop, key string) bool {
+				return !s.stored["users"+key] && s.write(key, "users") && s.write(key, "addresses")
+			},
+			"reset_connections at INSERT INTO addresses: half done; drop_acks at INSERT INTO users: half done",
+		},
+		"a blind retry": {
+			func(s *shop, key string) bool {
+				for !s.write(key, "orders") {
+					delete(s.stored, "orders"+key)
+				}
+				return true
+			},
+			"drop_acks at INSERT INTO orders: done twice",
+		},
+		"a worker that ends during later tries": {order: func(s *shop, key string) bool {
+			isAcknowledged := s.write(key, "orders")
+			if s.stored["orders"+key] && !s.stored["invoices"+key] {
+				s.insert(key, "invoices", 700*time.Millisecond)
+			}
+			return isAcknowledged
+		}},
+		"a job that is lost": {
+			func(s *shop, key string) bool {
+				isAcknowledged := s.write(key, "orders")
+				if isDone, _ := s.request("LPUSH jobs"); isDone && s.stored["orders"+key] && !s.stored["invoices"+key] {
+					s.insert(key, "invoices", 700*time.Millisecond)
+				}
+				return isAcknowledged
+			},
+			"reset_connections at LPUSH jobs: acknowledged, but incomplete",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				s, result := search(t, time.Minute, c.order)
+				if s.found() != c.want || result.Left > 0 || result.Database.Compared < 2 || len(result.Database.Unproven) > 0 {
+					t.Errorf("it finds %q with %+v, want %q", s.found(), result, c.want)
+				}
+			})
+		})
+	}
+}
+
+func TestSuspectsShareOneWait(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s, _ := search(t, time.Minute, func(s *shop, key string) bool {
+			for _, table := range []string{"orders", "items", "taxes", "coupons"} {
+				s.write(key, table)
+			}
+			return true
+		})
+		if len(s.problems) != 4 || s.Elapsed() > 2*limit {
+			t.Errorf("after %v, it has found %s", s.Elapsed(), s.found())
+		}
+	})
+}
+
+func TestCrashedNodeIsRestartedAlone(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s, _ := search(t, time.Minute, func(s *shop, key string) bool {
+			_, isAnswered := s.request("SET session")
+			s.isDown = !isAnswered
+			return isAnswered && swallowsError(s, key)
+		})
+		want := "drop_acks at SET session: crash; reset_connections at INSERT INTO items: acknowledged, but incomplete"
+		if s.found() != want || s.restarts != 1 {
+			t.Errorf("with %d restarts, it finds %q", s.restarts, s.found())
+		}
+	})
+}
+
+func TestDamageWithoutItsTimeIsUnproven(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s, result := search(t, limit, swallowsError)
+		unproven := result.Database.Unproven
+		if len(s.problems) > 0 || len(unproven) != 1 || unproven[0].Kind() != history.Incomplete {
+			t.Errorf("it finds %q, and leaves %+v open", s.found(), unproven)
+		}
+	})
+}

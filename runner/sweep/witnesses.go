@@ -1,0 +1,125 @@
+package sweep
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"chaosctl/internal/stdlib/each"
+	"chaosctl/runner/sweep/rows"
+)
+
+// Witnesses are undisturbed runs after a failed try. They keep a value that the first runs have shared by chance from failing it.
+const (
+	mostWitnesses = 30
+	witnessTime   = 500 * time.Millisecond
+	// lateWitnesses suffice for an operation with late work, because more would queue up.
+	lateWitnesses = 3
+)
+
+// awaitsWitnesses adds further undisturbed runs to the baselines of a failed try, and reports whether their late work is still to come.
+//
+// If they all lack late work too, or change nothing at all, the fault has broken the service for good. A repeat could not show that, so
+// the try is reported once a slow timer has had twice the limit.
+func (s *stage) awaitsWitnesses(ctx context.Context, t *try, differences []rows.Difference) bool {
+	v := &t.verdict
+	if v.witnesses == nil {
+		k := s.kindOf(t, differences)
+		if k.isWitnessed && s.order != nil {
+			return false
+		}
+		k.isWitnessed = true
+		s.Suspect(s.effectOf(t, differences))
+		v.witnesses = map[*subject][]*run{}
+		for _, o := range s.worthWitnesses(ctx, t) {
+			v.witnesses[o] = s.sendWitnesses(ctx, o)
+			for _, part := range append([]*subject{o}, o.parts...) {
+				v.witnesses[part] = append(v.witnesses[part], s.sendSlowWitness(ctx, part)...)
+			}
+			if o.hasLateWork() || len(s.ledger.isLate) > 0 && o.Steps > 1 {
+				v.notBefore = s.Elapsed() + s.quietTime()
+			}
+		}
+		if v.notBefore > 0 {
+			return true
+		}
+	}
+	for o, witnesses := range v.witnesses {
+		isStuck := func() bool {
+			return len(witnesses) > 0 && slices.Contains(t.references(), o) && !slices.ContainsFunc(witnesses, func(r *run) bool { return !s.isUndone(o, r) })
+		}
+		if isStuck() {
+			s.idle(ctx, t.ended+2*s.Limit-s.Elapsed(), func() bool { return !isStuck() })
+			s.idle(ctx, s.quietTime(), nil)
+		}
+		if isStuck() && s.Elapsed() < s.Cutoff {
+			s.report(ctx, t, s.examine(ctx, t, true))
+			s.result.HasEnded = true
+			return true
+		}
+		o.runs = append(o.runs, each.Filter(witnesses, func(r *run) bool { return !isStuck() && s.hasSettled(o, r) })...)
+	}
+	clear(v.witnesses)
+	return false
+}
+
+// worthWitnesses returns the subject of a try, or the serial order that explains the most of a race.
+func (s *stage) worthWitnesses(ctx context.Context, t *try) []*subject {
+	if t.race == nil || t.isContested() {
+		return t.references()
+	}
+	return []*subject{s.nearestOrder(ctx, t, scope{1, true})}
+}
+
+// hasSettled keeps a witness out of a baseline while its job waits behind others.
+func (s *stage) hasSettled(o *subject, r *run) bool {
+	return !o.hasLateWork() || !s.isUndone(o, r) || s.Elapsed()-s.ledger.turnOf(r) >= s.quietTime()
+}
+
+func (s *stage) sendWitnesses(ctx context.Context, o *subject) (witnesses []*run) {
+	end := s.Elapsed() + witnessTime
+	most := mostWitnesses
+	if o.hasLateWork() {
+		most = lateWitnesses
+	}
+	for len(witnesses) < most && (s.Elapsed() < end || o.hasLateWork()) {
+		r := o.again(ctx)
+		if r == nil {
+			break
+		}
+		r.isReference = true
+		witnesses = append(witnesses, r)
+	}
+	return witnesses
+}
+
+// sendSlowWitness lets the workers catch up after each step, once for each operation.
+//
+// Suppose that one step uploads a video, and the next one withdraws it. Undisturbed, that cancels its job. A fault delays the second step, so
+// the job is done by then. That difference is one of timing, which a slow user causes without any fault.
+func (s *stage) sendSlowWitness(ctx context.Context, o *subject) []*run {
+	if o.Steps < 2 || o.hasSlowRun || len(s.ledger.isLate) == 0 || !s.warmUp(ctx, o) {
+		return nil
+	}
+	o.hasSlowRun = true
+	s.prepare(ctx, o)
+	r := s.send(ctx, o, func(r *run) {
+		if r.step < o.Steps-1 {
+			s.idle(ctx, s.quietTime()/2, nil)
+		}
+	})
+	if !r.isAcknowledged() {
+		return nil
+	}
+	r.isReference = true
+	return []*run{r}
+}
+
+// isUndone reports whether an undisturbed run has changed nothing, or lacks only late work.
+func (s *stage) isUndone(o *subject, r *run) bool {
+	lacks := func(in scope) bool {
+		differences := s.ledger.baseline(o, in).Compare(s.ledger.within(r, in))
+		return slices.ContainsFunc(differences, func(d rows.Difference) bool { return d.How == rows.Lacks || d.How == rows.Extra && in.hasLate })
+	}
+	return lacks(scope{o.Steps, true}) && (len(r.changes) == 0 || o.hasLateWork() && !lacks(scope{steps: o.Steps}))
+}
