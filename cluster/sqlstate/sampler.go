@@ -190,14 +190,6 @@ func (s *Sampler) readOnce(ctx context.Context) error {
 			return err
 		}
 	}
-	// An idle connection would keep the application from copying or dropping a database. The first one of a server may get tables later.
-	s.databases = slices.DeleteFunc(s.databases, func(d *sampledDatabase) bool {
-		isUnused := len(d.tables) == 0 && d.database != ""
-		if isUnused {
-			d.close()
-		}
-		return isUnused
-	})
 	return nil
 }
 
