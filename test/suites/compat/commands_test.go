@@ -92,7 +92,7 @@ func sweepSample(name, broken, fixed string, flags ...string) sample {
 	open := func(t *testing.T, current programs, w written) {
 		for _, line := range readers {
 			got := current.output(t, w.Dir, w.result(t, line).Status, "chaosctl", append(strings.Fields(line), resultFolder(t, w))...)
-			requireValues(t, line, w.value(t, line), decode(t, got), "written_by")
+			requireValues(t, line, w.value(t, line), decode(t, got), "written_by", "format") // Both describe the program that prints.
 		}
 	}
 	rerun := func(t *testing.T, current programs, w written) {

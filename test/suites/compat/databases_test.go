@@ -7,6 +7,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -40,8 +41,10 @@ func openSQLite(t *testing.T, current programs, w written) {
 	dir := w.Dir
 	file := func(name string) string { return filepath.Join(dir, name+".db") }
 	stored, _ := w.value(t, "contents").(map[string]any)
-	export := w.result(t, "export").Stdout
+	export := withLaterExpiry(w.result(t, "export").Stdout)
 
+	current.output(t, dir, 0, "ai-memory", "--db", file("old"), "stats") // The program itself must recover from the crash.
+	postponeExpiry(t, file("old"))
 	checkContents(t, "database", current, file("old"), stored)
 	current.output(t, dir, 0, "ai-memory", "--db", file("new"), "stats")
 	if diff := cmp.Diff(sqliteSchema(t, file("new")), sqliteSchema(t, file("old"))); diff != "" {
@@ -49,6 +52,7 @@ func openSQLite(t *testing.T, current programs, w written) {
 	}
 
 	current.output(t, dir, 0, "ai-memory", "--db", file("restored"), "restore", "--from", "backups")
+	postponeExpiry(t, file("restored"))
 	checkContents(t, "backup", current, file("restored"), stored)
 
 	if r := current.runWithInput(t, dir, export, "ai-memory", "--db", file("imported"), "import", "--trust-source"); r.status != 0 {
@@ -61,6 +65,24 @@ func openSQLite(t *testing.T, current programs, w written) {
 		lostValues("export.links", at(before, "links"), at(after, "links"), "created_at"), // as in ai-memory 0.6.0, a link gets the time of its import
 	) {
 		t.Error(lost)
+	}
+}
+
+// withLaterExpiry lets the memories in JSON expire a century later. A stored sample outlives its short memory within hours.
+func withLaterExpiry(text string) string {
+	return regexp.MustCompile(`("expires_at": ?")20`).ReplaceAllString(text, "${1}21")
+}
+
+// postponeExpiry does the same in a database. It changes only the number by which the server filters, and not the text that it shows.
+func postponeExpiry(t *testing.T, file string) {
+	t.Helper()
+	conn, err := sqlite.OpenConn(file, sqlite.OpenReadWrite)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	if err := sqlitex.ExecuteTransient(conn, `UPDATE memories SET expires_ns = expires_ns + 3000000000000000000`, nil); err != nil {
+		t.Fatal(err)
 	}
 }
 
