@@ -180,7 +180,11 @@ func (v *View) plant(t *tree) (err error) {
 			continue
 		}
 		copies[inode] = t.inUpper(path)
-		err = errors.Join(err, copyEntry(t.inLower(path), t.inUpper(path), entries[path]))
+		copyErr := copyEntry(t.inLower(path), t.inUpper(path), entries[path])
+		if errors.Is(copyErr, fs.ErrNotExist) { // Another program has removed it or its folder meanwhile, as happens in /tmp.
+			continue
+		}
+		err = errors.Join(err, copyErr)
 		if v.seeds[path] == wholeTree {
 			err = errors.Join(err, setOpaque(t.inUpper(path)))
 		}
