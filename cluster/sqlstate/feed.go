@@ -207,7 +207,7 @@ func (f *Feed) Close() {
 	ctx, cancel := context.WithTimeout(context.Background(), installTimeout)
 	defer cancel()
 	for _, d := range f.databases {
-		_ = d.log.remove(ctx, d.session)
+		_ = withSession(ctx, d.server, d.database, func(s session) error { return d.log.remove(ctx, s) }) // Its own may have ended.
 	}
 	f.Disconnect()
 }

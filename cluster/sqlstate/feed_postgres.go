@@ -68,8 +68,11 @@ func isLockTimeout(err error) bool {
 	return isOfServer && failure.Code == lockNotAvailable
 }
 
+// take lets the server end its session once that is idle. CREATE DATABASE waits five seconds for other sessions to leave its template, so
+// the application can still copy or drop the database. Servers before version 14 lack that setting.
 func (postgresRowLog) take(ctx context.Context, s session, entry func([][]byte)) error {
-	return s.query(ctx, `SET LOCAL synchronous_commit = off; WITH taken AS (DELETE FROM `+feedName+`.entries RETURNING *)
+	return s.query(ctx, `DO $$ BEGIN SET idle_session_timeout = '700ms'; EXCEPTION WHEN undefined_object THEN NULL; END $$;
+		SET LOCAL synchronous_commit = off; WITH taken AS (DELETE FROM `+feedName+`.entries RETURNING *)
 		SELECT number, old_row, new_row, host(client), tx FROM taken ORDER BY id`, entry)
 }
 

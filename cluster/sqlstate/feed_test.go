@@ -45,6 +45,27 @@ func TestFeedHasEachCommittedChangeOnce(t *testing.T) {
 	}
 }
 
+func TestFeedLetsTheApplicationCopyADatabase(t *testing.T) {
+	t.Parallel()
+	server := startServer(t, PostgreSQL)
+	if err := withSession(t.Context(), server, "app", func(s session) error { return s.exec(t.Context(), "CREATE TABLE t "+keyed) }); err != nil {
+		t.Fatal(err)
+	}
+	feed, err := OpenFeed(t.Context(), []Server{server}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer feed.Close()
+	if _, err := feed.Take(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	connect(t, server, "").must("CREATE DATABASE tenant TEMPLATE app")
+	connect(t, server, "app").must("INSERT INTO t VALUES (1, 1)")
+	if changes, err := feed.Take(t.Context()); len(changes) != 1 {
+		t.Errorf("after the copy, it has read %d changes and %v", len(changes), err)
+	}
+}
+
 func cellsOf(row []byte) string {
 	var cells map[string]any
 	if json.Unmarshal(row, &cells) != nil {

@@ -55,6 +55,16 @@ type sampledDatabase struct {
 	version string    // of the schema when the tables were listed
 	checked time.Time // when the version was last read
 	tables  []*trackedTable
+
+	isResting bool // It has no connection.
+}
+
+// rest ends the connection, which would keep the application from copying or dropping the database. listIfChanged connects again.
+func (d *sampledDatabase) rest() {
+	if !d.isResting {
+		d.close()
+	}
+	d.isResting = true
 }
 
 // listIfChanged returns nil if the schema is as at its last call.
@@ -62,6 +72,13 @@ func (d *sampledDatabase) listIfChanged(ctx context.Context) (map[Object]*Table,
 	hasLogs := slices.ContainsFunc(d.tables, func(t *trackedTable) bool { return t.log != nil })
 	if !hasLogs && time.Since(d.checked) < schemaInterval {
 		return nil, nil
+	}
+	if d.isResting {
+		opened, err := openSession(ctx, d.server, d.database)
+		if err != nil {
+			return nil, err
+		}
+		d.session, d.isResting = opened, false
 	}
 	d.checked = time.Now()
 	version, err := d.capture.schemaVersion(ctx, d.session)

@@ -88,7 +88,7 @@ func (s *Sampler) Read(ctx context.Context) (*Sample, error) {
 // Close removes the change logs and ends the connections. The next Read begins anew.
 func (s *Sampler) Close() {
 	for _, d := range s.databases {
-		d.close()
+		d.rest()
 	}
 	s.databases = nil
 	for _, log := range slices.Clone(s.logs) {
@@ -186,7 +186,9 @@ func (s *Sampler) readOnce(ctx context.Context) error {
 		return err
 	}
 	for _, d := range s.databases {
-		if err := d.read(ctx); err != nil {
+		if len(d.tables) == 0 {
+			d.rest()
+		} else if err := d.read(ctx); err != nil {
 			return err
 		}
 	}
