@@ -191,6 +191,7 @@ func (l *ledger) sorted() (all []Failure) {
 			cmp.Compare(a.guarantee, b.guarantee), cmp.Compare(a.Signature, b.Signature),
 			cmp.Compare(l.simplest[a].harshness, l.simplest[b].harshness), cmp.Compare(a.Disk, b.Disk),
 			cmp.Compare(a.Writes, b.Writes), cmp.Compare(a.Operation, b.Operation),
+			cmp.Compare(l.simplest[a].Cycle*countIf(a.Request != ""), l.simplest[b].Cycle*countIf(b.Request != "")), // A sweep begins with what matters most.
 			cmp.Compare(a.Request, b.Request), cmp.Compare(a.Role, b.Role))
 	}) {
 		f := l.simplest[key].Failure

@@ -34,7 +34,7 @@ func (r *run) execute(ctx context.Context) error {
 	defer kill(nil)
 	var changed <-chan struct{}
 	var ticks <-chan time.Time
-	room := newHeadroom()
+	room := r.room
 	room.awaitsStarts = r.plan.isSearch() && r.plan.Search.Surveys && r.plan.Service.Roles.AreDifferent()
 	if r.plan.Elastic {
 		room.perCore = maxRepeatsPerCore
@@ -93,10 +93,6 @@ func (r *run) begunWork() source {
 // fill launches as many tries as run in any case. It first passes on the late results of a pool.
 func (r *run) fill(ctx context.Context) error {
 	capacity := r.plan.Parallel
-	hasOwnCluster := r.plan.isSearch() && r.plan.Search.Elastic && r.plan.Search.Calls == ""
-	if hasOwnCluster && r.campaign.isSweeping() { // The tests of the guarantees must not wait for its end.
-		capacity = max(capacity, 2)
-	}
 	if r.pool != nil {
 		if err := r.handleLate(); err != nil {
 			return err
@@ -107,7 +103,11 @@ func (r *run) fill(ctx context.Context) error {
 		}
 		capacity = max(backlog, 1)
 	}
-	for hasMore := true; hasMore && r.running < capacity; {
+	isFull := func() bool {
+		mayYield := r.pool == nil && r.plan.Search != nil && r.plan.Search.Elastic
+		return r.running >= capacity || mayYield && r.room.favorsSweep() && r.running >= max(1, capacity/2)
+	}
+	for hasMore := true; hasMore && !isFull(); {
 		hasMore = r.launchNext(ctx, r.queue())
 	}
 	return nil
@@ -143,6 +143,9 @@ func (r *run) launchNext(ctx context.Context, s source) bool {
 	t := s.next()
 	if t == nil {
 		return false
+	}
+	if t.Sweep != nil {
+		r.room.beginSweep()
 	}
 	t.Index = r.launched
 	t.Dir = r.plan.Dir

@@ -40,7 +40,7 @@ type headroom struct {
 	awaitsStarts bool
 	hasStarted   map[*try]bool // the running tries whose cluster is ready
 
-	isSweeping bool
+	isSweeping, isSweepStarting, isSweepMinor, hasFailed bool
 
 	awaitsControl bool // the verdict needs the control for losses, so that may exceed the most clusters
 }
@@ -62,7 +62,10 @@ func (h *headroom) observe(d delivery, running int) {
 			h.solo[d.from] = true
 		}
 	}
+	h.hasFailed = h.hasFailed || d.Record != nil && isNewFailure(*d.Record)
 	if d.from != nil && d.from.Sweep != nil {
+		h.isSweepMinor = h.isSweepMinor || d.IsMinor
+		h.isSweepStarting = h.isSweepStarting && (d.Type != event.StageStarted || d.Stage == "start")
 		h.isSweeping = !d.hasEnded
 	}
 	switch {
@@ -83,6 +86,14 @@ func (h *headroom) observe(d delivery, running int) {
 			h.ceiling = max(1, running/2)
 		}
 	}
+}
+
+func (h *headroom) beginSweep() { h.isSweeping, h.isSweepStarting, h.isSweepMinor = true, true, false }
+
+// favorsSweep reports whether a sweep is worth more than another cluster, which halves its speed on two processors. That holds until its
+// cluster is ready, and while it has its best rounds left and no verdict is waiting.
+func (h *headroom) favorsSweep() bool {
+	return h.isSweeping && (h.isSweepStarting || h.hasFailed && !h.isSweepMinor)
 }
 
 // admits must be called once per idleInterval. A host that cannot be measured has no room.
@@ -119,6 +130,9 @@ func (h *headroom) hasRoom(running, processors int) bool {
 	most := min(cmp.Or(h.perCore, maxClustersPerCore)*processors+len(h.solo), maxClustersPerCore*processors)
 	if h.isSweeping { // A sweep sends one request at a time, so each wait for a processor delays all its tries.
 		most = min(most, processors)
+	}
+	if h.favorsSweep() {
+		most = min(most, processors/2)
 	}
 	if h.awaitsControl {
 		most++

@@ -66,6 +66,7 @@ type run struct {
 	pool    Pool // nil without workers
 	limit   timeLimit
 	results results
+	room    *headroom
 
 	// The sources, in the order of their priority.
 	jobs       alternate
@@ -82,7 +83,7 @@ type run struct {
 
 func newRun(p *Plan, o Options) *run {
 	r := &run{
-		batch: newBatch(context.WithCancel(context.Background())), plan: p, options: o,
+		batch: newBatch(context.WithCancel(context.Background())), plan: p, options: o, room: newHeadroom(),
 		results: results{plan: p, started: o.StartedAt}, campaign: order{}, events: make(chan delivery),
 	}
 	r.pool, _ = o.Launcher.(Pool)

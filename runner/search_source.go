@@ -84,7 +84,7 @@ func (s *searchSource) next() *try {
 		rest := replayed[(s.number-s.plan.First)%len(replayed):]
 		return &try{Shard: s.shardOf(rest[:min(free, len(rest))])}
 	}
-	cycles := s.generator.Next(time.Until(s.limit.deadline), free)
+	cycles := s.generator.Next(time.Until(s.limit.deadline), s.besideSweep(free))
 	if len(cycles) == 0 {
 		return nil
 	}
@@ -106,7 +106,7 @@ func (s *searchSource) nextOfSweep() *try {
 	if s.limit.isOver() || s.owesSequel || free == 0 {
 		return nil
 	}
-	hasOwnCluster := s.isElastic || s.plan.Parallel > 1 || !s.isLocal
+	hasOwnCluster := s.plan.Parallel > 1 || !s.isLocal
 	c, order, ok := s.sweep.Next(s.number, time.Until(s.limit.deadline), hasOwnCluster)
 	if !ok {
 		return nil
@@ -118,6 +118,14 @@ func (s *searchSource) nextOfSweep() *try {
 		shard.Sweep.Numbers = append(shard.Sweep.Numbers, s.number)
 	}
 	return &try{Shard: shard}
+}
+
+// besideSweep limits the cycles of a cluster while a sweep runs. They cannot be recalled once the sweep should have the processors.
+func (s *searchSource) besideSweep(cycles int) int {
+	if s.isElastic && s.sweep.IsSweeping() {
+		return min(cycles, s.sweep.OtherCycles())
+	}
+	return cycles
 }
 
 // takesBack reports whether the numbers of cycles may stay unused.
@@ -181,7 +189,7 @@ func (s *searchSource) awaitSequel(shard *Shard, survey search.Cycle) {
 	shard.sequel = newSequel(func() generatedCycles {
 		s.owesSequel = false
 		s.number = second
-		cycles := s.generator.Continue(survey, time.Until(s.limit.deadline), min(s.findFreeNumbers(), s.plan.Reuse-1))
+		cycles := s.generator.Continue(survey, time.Until(s.limit.deadline), min(s.findFreeNumbers(), s.besideSweep(s.plan.Reuse)-1))
 		s.number = second + max(1, len(cycles))
 		return s.begin(second, cycles)
 	})

@@ -177,9 +177,9 @@ func (r *recorder) emitFault(t event.Type, w history.FaultWindow) {
 }
 
 // emitSweep announces a round in which one operation runs alone.
-func (r *recorder) emitSweep(operation string, f fault.Fault, planned int) {
+func (r *recorder) emitSweep(operation string, f fault.Fault, planned int, isMinor bool) {
 	window := &history.FaultWindow{Fault: f.String()}
-	r.emit(event.Event{Type: event.SweepAdvanced, Message: operation, FaultWindow: window, Planned: planned})
+	r.emit(event.Event{Type: event.SweepAdvanced, Message: operation, FaultWindow: window, Planned: planned, IsMinor: isMinor})
 }
 
 // watchStalls records the stalls of the host until stop is called.

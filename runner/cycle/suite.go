@@ -165,7 +165,7 @@ func (s *suiteStage) Read(ctx context.Context) *sqlstate.Sample {
 
 // Inject implements suite.Service.
 func (s *suiteStage) Inject(ctx context.Context, try *suite.Try) (heal func() bool, _ error) {
-	s.rec.emitSweep(try.Route, s.faults[try.Position].Fault, 0)
+	s.rec.emitSweep(try.Route, s.faults[try.Position].Fault, 0, false)
 	f := s.faults[try.Position]
 	moment := injection.Moment{Rand: s.plan.stream(f.purpose(forFault)), Elapsed: s.rec.elapsed, Primary: s.nodes.writer(ctx)}
 	active, err := s.nodes.harness.Inject(ctx, f.Fault, moment)
@@ -185,7 +185,7 @@ func (s *suiteStage) Inject(ctx context.Context, try *suite.Try) (heal func() bo
 
 // Hold implements suite.Service.
 func (s *suiteStage) Hold(try *suite.Try, at suite.Hold) (held <-chan struct{}, _ func() bool) {
-	s.rec.emitSweep(try.Route, s.faults[try.Position].Fault, 0)
+	s.rec.emitSweep(try.Route, s.faults[try.Position].Fault, 0, false)
 	began := s.rec.elapsed()
 	held, release := s.requests.hold(at)
 	return held, func() bool {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"sync"
 	"time"
 
 	"chaosctl/cluster/sqlstate"
@@ -50,6 +51,8 @@ type sweepStage struct {
 	keys      opkey.Finder
 	// workerHosts are the addresses from which only workers connect.
 	workerHosts []string
+
+	reports sync.WaitGroup
 
 	hasFirstUser bool
 	planned      int
@@ -148,6 +151,7 @@ func (c *chain) sweep(ctx context.Context, bursts *clients.Bursts, run func(*swe
 	defer s.closeDatabases()
 	config.HasWorkers = len(c.workers(s.databases)) > 0
 	result, err := run(s, config)
+	s.reports.Wait()
 	s.record(result.Database)
 	return result, cmp.Or(err, context.Cause(ctx))
 }

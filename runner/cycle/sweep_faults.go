@@ -15,7 +15,7 @@ import (
 
 // schedule gives a round its position. One that the sweep has chosen joins the schedule of the record.
 func (s *sweepStage) schedule(r sweep.Round) *scheduledFault {
-	s.rec.emitSweep(r.Operation, r.Fault, s.planned)
+	s.rec.emitSweep(r.Operation, r.Fault, s.planned, r.IsMinor)
 	if r.Position >= 0 {
 		return &scheduledFault{Fault: r.Fault, position: r.Position}
 	}

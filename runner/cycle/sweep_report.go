@@ -40,17 +40,23 @@ func (s *sweepStage) Report(ctx context.Context, p sweep.Problem) (goesOn bool) 
 	own.Schedule = schedule.Schedule{Name: p.Round.Fault.Name, Rounds: []schedule.Round{roundOf(p.Round)}, Options: s.plan.Schedule.Options}
 	own.Sweep = nil
 	rec := s.excerpt(&own, p)
-	result := rec.result()
-	if result.Record.Verdict != metrics.Fail || ctx.Err() != nil { // A supervisor may have the permission to restart the node.
+	if rec.judge().verdict != metrics.Fail || ctx.Err() != nil { // A supervisor may have the permission to restart the node.
 		return true
 	}
 	s.plan.Sweep.Numbers = s.plan.Sweep.Numbers[1:]
 	s.plan.Sweep.Done = append(s.plan.Sweep.Done, p.Round.ID())
+	s.reports.Wait()
+	s.reports.Go(func() { s.publish(rec, p) }) // Reading the logs takes as long as a try.
+	return true
+}
+
+func (s *sweepStage) publish(rec *recorder, p sweep.Problem) {
+	rec.history.Output = s.outputOf(rec, p)
+	result := rec.result()
 	if err := s.keepLogs(rec); err != nil {
 		result.Record.Notes = append(result.Record.Notes, fmt.Sprintf("the logs of a failed try were not kept: %v", err))
 	}
 	rec.emit(event.Event{Type: event.CycleFinished, Record: &result.Record, History: result.History})
-	return true
 }
 
 // blame makes the window of a round show the race that has failed, which need not be its last one.
@@ -117,7 +123,6 @@ func (s *sweepStage) excerpt(own *plan, p sweep.Problem) *recorder {
 	until := max(p.Ended, w.Healed)
 	logged := proxy.WithoutHandshakes(s.requests.proxy.LogSince(rec.started.Add(p.Began)))
 	h.Requests = slices.DeleteFunc(s.requests.describe(logged), func(r history.Request) bool { return r.Sent > until })
-	h.Output = s.outputOf(rec, p)
 	return rec
 }
 
@@ -143,6 +148,7 @@ func (s *sweepStage) moveCrashes(excerpt *history.History) {
 func (s *sweepStage) outputOf(rec *recorder, p sweep.Problem) []history.OutputLine {
 	const logDelay = 100 * time.Millisecond
 	selection := output.Selection{Start: rec.started, Redact: s.plan.Redactor.Text}
+	selection.Until = rec.started.Add(rec.history.Stages[len(rec.history.Stages)-1].Ended)
 	if p.Effect != nil {
 		selection.Until = rec.started.Add(p.Ended + logDelay)
 	}

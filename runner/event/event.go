@@ -50,6 +50,7 @@ type Event struct {
 	Stage   string `json:"stage,omitempty"`
 	Acked   int    `json:"acked,omitempty"`   // writes acknowledged so far in the cycle
 	Planned int    `json:"planned,omitempty"` // the rounds of a sweep
+	IsMinor bool   `json:"minor,omitempty"`   // A sweep has run the rounds that find the most.
 
 	FaultWindow *history.FaultWindow `json:"fault_window,omitempty"`
 	Damage      metrics.Signature    `json:"damage,omitempty"` // in the database, after that window

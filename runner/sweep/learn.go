@@ -282,7 +282,7 @@ func (s *stage) awaitAnonymousWork(ctx context.Context, o *subject, r *run, mayB
 		return
 	}
 	if mayBeMore {
-		s.idle(ctx, idleWindow, nil)
+		s.idle(ctx, min(idleWindow, 2*o.workTime()), nil)
 	}
 	if r.isAcknowledged() || len(r.changes) > 0 {
 		s.idle(ctx, s.Limit-(s.Elapsed()-r.ended), func() bool { return r.anonymous >= o.anonymous })

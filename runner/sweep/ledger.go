@@ -1,11 +1,13 @@
 package sweep
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
 
 	"chaosctl/cluster/sqlstate"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/runner/sweep/rows"
 )
 
@@ -21,6 +23,10 @@ type ledger struct {
 	byKey  map[int]*run
 	byID   map[string][]insertion
 	latest *run
+	// warmUp stands for the operations before the stage.
+	warmUp *run
+	// namesRun has the kinds that have named a run after its step.
+	namesRun map[rows.Kind]bool
 
 	// An operation makes a shared kind of change to the rows of an earlier one, as to the basket of its user.
 	isShared map[rows.Kind]bool
@@ -59,7 +65,7 @@ type sighting struct {
 
 func newLedger() *ledger {
 	return &ledger{
-		byKey: map[int]*run{}, byID: map[string][]insertion{},
+		byKey: map[int]*run{}, byID: map[string][]insertion{}, warmUp: &run{isFirst: true}, namesRun: map[rows.Kind]bool{},
 		isShared: map[rows.Kind]bool{}, isBackground: map[rows.Kind]bool{}, isAnonymous: map[rows.Kind]bool{},
 		isLate: map[rows.Kind]bool{}, isSlow: map[rows.Kind]bool{},
 	}
@@ -72,9 +78,22 @@ func newer(a, b *run) *run {
 	return a
 }
 
-// named returns the newest run whose key, row or id a change has. The rows of a user's first run name nobody, since all later runs use them.
-func (l *ledger) named(c Change) (owner *run) {
-	owner = l.byKey[c.Key]
+// named returns the run of a change, or nil.
+//
+// A user's first run may create an account, which all later runs change. So it counts only for the kinds that have named later runs too.
+func (l *ledger) named(s sighting) *run {
+	owner := l.newestIn(s.Change)
+	if owner != nil && owner.isFirst && owner != s.during && !l.namesRun[s.Kind()] {
+		return nil
+	}
+	return owner
+}
+
+// newestIn returns the newest run whose key, row or id a change has.
+func (l *ledger) newestIn(c Change) (owner *run) {
+	if c.Key >= 0 {
+		owner = cmp.Or(l.byKey[c.Key], l.warmUp)
+	}
 	if c.Action() != rows.Insert {
 		for _, in := range l.byID[c.OldID] {
 			if in.table == c.Table {
@@ -103,24 +122,28 @@ func refersTo(column, table string) bool {
 
 // add takes the changes of one reading. While it learns, it also finds the shared kinds. It returns the changes that name no run.
 func (l *ledger) add(all []sighting, limit time.Duration, isLearning bool) (unnamed []sighting) {
+	for _, s := range all {
+		if owner := l.newestIn(s.Change); owner != nil && !owner.isFirst && owner != s.during && !l.mayBePrompt(s) {
+			l.namesRun[s.Kind()] = true
+		}
+	}
 	for i, s := range all {
 		kind := s.Kind()
-		owner := l.named(s.Change)
-		if owner == nil || owner.isFirst && owner != s.during {
+		owner := l.named(s)
+		if owner == nil {
 			owner = l.ownerOfTransaction(all, i)
 		}
-		mayBePrompt := s.during != nil && !s.IsOfWorker && !l.isBackground[kind]
+		mayBePrompt := l.mayBePrompt(s)
 		if isLearning && mayBePrompt && owner != nil && owner != s.during {
 			l.isShared[kind] = true
 		}
-		// Any other change of an older run is a repair by the application's own process.
-		isOfStep := owner == nil || owner.isReference || l.isShared[kind] || l.transactionNames(all, i, s.during)
 		switch {
-		case mayBePrompt && (owner == s.during || isOfStep):
+		case mayBePrompt && (owner == nil || owner == s.during || owner.isReference || owner.isFirst || l.isShared[kind] || !l.isRepair(all, i)):
 			l.give(s.during, s)
 		case l.isAnonymous[kind]:
 			l.giveLate(l.latest, s, limit)
 			l.latest.anonymous++
+		case owner == l.warmUp:
 		case owner != nil:
 			l.giveLate(owner, s, limit)
 		default:
@@ -133,8 +156,22 @@ func (l *ledger) add(all []sighting, limit time.Duration, isLearning bool) (unna
 	return unnamed
 }
 
-func (l *ledger) transactionNames(all []sighting, position int, r *run) bool {
-	return r != nil && slices.ContainsFunc(all, func(s sighting) bool { return s.Transaction == all[position].Transaction && l.byKey[s.Key] == r })
+func (l *ledger) mayBePrompt(s sighting) bool {
+	return s.during != nil && !s.IsOfWorker && !l.isBackground[s.Kind()]
+}
+
+// isRepair takes a change of an older try that a serving node has made during a step. It tells a reconciler in that node from the step.
+//
+// Suppose that a try has left an empty basket. The next order of its user adds a line to that basket, and to no other. That is the usual work
+// of its step. If the order has added a line to a basket of its own too, or never adds one, then something else is completing the try.
+func (l *ledger) isRepair(all []sighting, position int) bool {
+	during := all[position].during
+	isOwn := func(s sighting) bool { return l.named(s) == during }
+	transaction := each.Filter(all, func(s sighting) bool { return s.Transaction == all[position].Transaction })
+	return !slices.ContainsFunc(transaction, isOwn) && slices.ContainsFunc(transaction, func(s sighting) bool {
+		hasOwn := slices.ContainsFunc(all, func(other sighting) bool { return other.Kind() == s.Kind() && isOwn(other) })
+		return l.named(s) != nil && (hasOwn || l.byKey[s.Key] != nil && s.Action() == rows.Insert || !during.usuallyChanges(s.Table, s.Step))
+	})
 }
 
 // ownerOfTransaction returns the only run that the other changes of a transaction name, or nil. A batch cannot be divided.
@@ -143,8 +180,8 @@ func (l *ledger) ownerOfTransaction(all []sighting, position int) (owner *run) {
 		if other.Transaction != all[position].Transaction || other.at != all[position].at {
 			continue
 		}
-		switch named := l.named(other.Change); {
-		case named == nil, named.isFirst && named != other.during:
+		switch named := l.named(other); {
+		case named == nil:
 		case owner != nil && owner != named:
 			return nil
 		default:
@@ -156,7 +193,7 @@ func (l *ledger) ownerOfTransaction(all []sighting, position int) (owner *run) {
 
 func (l *ledger) give(r *run, s sighting) {
 	r.changes = append(r.changes, s.Change.Change)
-	if s.Action() == rows.Insert && !r.isFirst {
+	if s.Action() == rows.Insert {
 		l.byID[s.NewID] = append(l.byID[s.NewID], insertion{s.Table, r})
 	}
 }

@@ -202,7 +202,7 @@ func (o *Order) plansOfPairs(pairs []history.Pair, comparesRows bool) (plans []*
 				Round: Round{Operation: pair.First.Operation, Fault: f, Position: -1},
 				target: profile.RacePrefix + fmt.Sprintf("%s, step %d, with %s, step %d, after %d shared steps: %s holds",
 					pair.First.Operation, pair.First.Number, pair.DescribeSecond(), pair.Second.Number, pair.Shared, holds),
-				rank: [...]int{tier, countIf(!comparesRows), 0, position, 0},
+				rank: [...]int{tier, 1, 1, position, 0},
 			})
 		}
 	}
@@ -226,6 +226,7 @@ func (o *Order) sorted(plans []*plan) []*plan {
 			p.rank[0] += postponed
 		}
 		p.rank[1] += failures[p.Operation]
+		p.IsMinor = p.rank[0] >= otherOutcomes
 	}
 	slices.SortStableFunc(plans, func(a, b *plan) int { return slices.Compare(a.rank[:], b.rank[:]) })
 	return plans

@@ -77,8 +77,7 @@ func (s *stage) tryPair(ctx context.Context, p *plan, plan race.Plan) {
 	s.err = window.End(ctx, missed)
 	// Without rows, the next pair needs the invariants that this one has waived.
 	needsInvariants := !s.compares(pair.orders[firstBefore]) || pair.orders[firstBefore].isUnseen
-	hasOpenSuspect := slices.ContainsFunc(s.unjudged, func(t *try) bool { return t.verdict.kind != nil })
-	if len(pair.waived) > 0 && needsInvariants && s.order != nil && !hasOpenSuspect {
+	if len(pair.waived) > 0 && needsInvariants && s.order != nil && !s.hasOpenSuspect() {
 		s.result.HasEnded = true
 	}
 }
@@ -100,6 +99,9 @@ func (s *stage) learnPair(ctx context.Context, of history.Pair) *pair {
 	}
 	p := &pair{Pair: of, orders: map[string]*subject{}, traces: map[string][][]race.Request{}}
 	s.pairs[of] = p
+	if s.ledger.latest != nil && len(s.ledger.latest.subjects) > 1 { // Another pair may have left a basket that this one should create.
+		s.coolUsers(p)
+	}
 	began := s.Elapsed()
 	before := s.evaluateIf(ctx, true)
 	s.learnOrder(ctx, p, firstBefore)

@@ -141,7 +141,7 @@ func (s *stage) coolUsers(p *pair) {
 func (s *stage) runPair(ctx context.Context, p *pair, send func(first, second *side)) (r *run, isSameRequest bool) {
 	one, other := s.subjectOf(p.First.Operation), s.subjectOf(p.Second.Operation)
 	s.prepare(ctx, one)
-	r = s.newRun(ctx)
+	r = s.newRun(ctx, one, other)
 	cue := s.cueOf(r, one)
 	sides := []*side{s.beginSide(ctx, p, p.First, s.user, cue)}
 	if wait.IsClosed(sides[0].ready) {
@@ -162,7 +162,7 @@ func (s *stage) runPair(ctx context.Context, p *pair, send func(first, second *s
 	r.ended = s.Elapsed()
 	s.collect(ctx, r)
 	if one.anonymous+other.anonymous > 0 {
-		s.idle(ctx, idleWindow, nil)
+		s.idle(ctx, min(idleWindow, 2*max(one.workTime(), other.workTime())), nil)
 	}
 	hasFailed := slices.ContainsFunc(r.attempts, func(op history.Operation) bool { return op.Outcome != history.OK })
 	if p.IsOtherClient && hasFailed || !isReady || sides[0].Began == 0 || sides[1].Began == 0 {

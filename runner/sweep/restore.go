@@ -42,7 +42,7 @@ func (s *stage) restore(ctx context.Context, t *try) {
 	o := t.subject
 	isBlocked := t.retries > 0 && !t.isAcknowledged() && (!t.isDeclined() || len(t.first.written) > 0)
 	if !isBlocked {
-		control := s.meetWorkers(ctx, o)
+		control := s.meetWorkers(ctx, o, t.isFamiliar)
 		t.blocksUser = control == nil
 		if control != nil && (!control.isAcknowledged() || !s.compares(o)) {
 			return
@@ -84,9 +84,9 @@ func (s *stage) differs(t *try, control *run) bool {
 //
 // Suppose that two processes take turns, and a lost response leaves the first with a transaction that it never ends. The next operation
 // meets the second one and succeeds. Without a further one, the damage would show in the next try, whose fault would get the blame.
-func (s *stage) meetWorkers(ctx context.Context, o *subject) *run {
+func (s *stage) meetWorkers(ctx context.Context, o *subject, isOneEnough bool) *run {
 	workers, hasReturned := s.Rotation()
-	end := s.Elapsed() + meetingTime
+	began := s.Elapsed()
 	failures, sinceError := 0, 0
 	for s.goesOn(ctx) && failures < runsPerWorker*workers {
 		s.prepare(ctx, o)
@@ -102,9 +102,10 @@ func (s *stage) meetWorkers(ctx context.Context, o *subject) *run {
 			continue
 		}
 		sinceError++
-		hasMetProcess := workers == 1 || hasReturned() || sinceError >= runsPerWorker*workers
-		hasMetThreads := sinceError >= hiddenWorkers || failures == 0 && s.Elapsed() > end
-		if hasMetProcess && hasMetThreads {
+		isSlow := s.order != nil && failures == 0 && s.Elapsed()-began > witnessTime
+		hasMetProcess := workers == 1 || hasReturned() || sinceError >= runsPerWorker*workers || isSlow && sinceError >= workers
+		hasMetThreads := sinceError >= hiddenWorkers || failures == 0 && s.Elapsed()-began > meetingTime
+		if hasMetProcess && hasMetThreads || isOneEnough && failures == 0 {
 			return r
 		}
 	}

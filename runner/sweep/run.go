@@ -13,6 +13,8 @@ import (
 
 // run is one operation with its retries, or the two operations of a pair.
 type run struct {
+	// subjects has one operation, or the two of a pair.
+	subjects []*subject
 	attempts []history.Operation
 	changes  []rows.Change
 	step     int // It is the last one that was sent, from 0.
@@ -33,6 +35,14 @@ type run struct {
 func (r *run) last() history.Operation { return r.attempts[len(r.attempts)-1] }
 
 func (r *run) isAcknowledged() bool { return r.last().Outcome == history.OK }
+
+// usuallyChanges reports whether undisturbed runs change a table in a step. A pair has only one reading for all steps.
+func (r *run) usuallyChanges(table string, step int) bool {
+	isIt := func(c rows.Change) bool {
+		return c.Table == table && !c.IsLate && (c.Step == step || len(r.subjects) > 1)
+	}
+	return slices.ContainsFunc(r.subjects, func(o *subject) bool { return len(o.runs) > 0 && slices.ContainsFunc(o.runs[0].changes, isIt) })
+}
 
 // isDeclined reports whether the application has refused the run for a reason of its own, such as a lack of money.
 func (r *run) isDeclined() bool {
@@ -76,6 +86,14 @@ type cachedBaseline struct {
 // hasLateWork reports whether changes follow the responses of the subject.
 func (o *subject) hasLateWork() bool {
 	return slices.ContainsFunc(o.runs, func(r *run) bool { return r.lag > 0 })
+}
+
+// workTime returns the longest time until the late work of its first runs was done.
+func (o *subject) workTime() (longest time.Duration) {
+	for _, r := range o.runs[:min(len(o.runs), referenceRuns)] {
+		longest = max(longest, r.workTime)
+	}
+	return longest
 }
 
 // changes reports whether an undisturbed run has changed a table.
@@ -129,16 +147,16 @@ type warmth struct {
 }
 
 // newRun takes the changes so far, which are not its own.
-func (s *stage) newRun(ctx context.Context) *run {
+func (s *stage) newRun(ctx context.Context, of ...*subject) *run {
 	s.collect(ctx, nil)
 	s.runs++
-	s.ledger.latest = &run{began: s.Elapsed(), ended: s.Elapsed()}
+	s.ledger.latest = &run{subjects: of, began: s.Elapsed(), ended: s.Elapsed()}
 	return s.ledger.latest
 }
 
 // send runs an operation as the present user. The function, which may be nil, is called after each step.
 func (s *stage) send(ctx context.Context, o *subject, afterStep func(*run)) *run {
-	r := s.newRun(ctx)
+	r := s.newRun(ctx, o)
 	r.isFirst = !s.isWarm[warmth{s.user, o.Name}]
 	s.attempt(ctx, r, afterStep, func(ctx context.Context) history.Operation {
 		return s.Send(ctx, s.user, o.Name, s.cueOf(r, o))

@@ -88,6 +88,8 @@ type Round struct {
 	Fault     fault.Fault
 	// Position is that in the schedule of the cycle, or -1 if the stage has chosen the round.
 	Position int
+	// IsMinor is set in the last tiers, which rarely find a bug.
+	IsMinor bool
 }
 
 // Injection is an active fault at a request.

@@ -162,9 +162,7 @@ func (s *stage) idle(ctx context.Context, limit time.Duration, isOver func() boo
 func (s *stage) quietTime() time.Duration {
 	var lag time.Duration
 	for _, o := range s.subjects {
-		for _, r := range o.runs[:min(len(o.runs), referenceRuns)] {
-			lag = max(lag, r.workTime)
-		}
+		lag = max(lag, o.workTime())
 	}
 	return max(idleWindow, min(2*lag, s.Limit).Round(idleWindow/4))
 }

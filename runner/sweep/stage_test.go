@@ -111,6 +111,24 @@ func TestSearchFindsExactlyTheBugs(t *testing.T) {
 	}
 }
 
+// The work for a user's first order must not join the next one, with which it shares a transaction.
+func TestBatchOfAWorkerIsDivided(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s, result := search(t, time.Minute, func(s *shop, key string) bool {
+			isAcknowledged := s.write(key, "orders")
+			if s.stored["orders"+key] && !s.stored["invoices"+key] {
+				s.insert(key, "invoices", 40*time.Millisecond-s.Elapsed()%(40*time.Millisecond))
+				s.changes[len(s.changes)-1].Transaction = "batch"
+			}
+			return isAcknowledged
+		})
+		if s.found() != "" || len(result.Database.LeftOut) > 0 {
+			t.Errorf("it finds %q, and leaves out %v", s.found(), result.Database.LeftOut)
+		}
+	})
+}
+
 func TestSuspectsShareOneWait(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

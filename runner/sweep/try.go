@@ -33,6 +33,8 @@ type try struct {
 	// first is what the attempt with the error has left, and retries counts those that have followed it.
 	first   partialWork
 	retries int
+	// isFamiliar is set if an earlier try has had the same damage. One operation is then enough to take up what it has left.
+	isFamiliar bool
 	// blocksUser is set if the next operation of its user has failed.
 	blocksUser bool
 	// broken has the invariants that its first attempt has broken. They are only evaluated for a proof.
@@ -205,6 +207,7 @@ func (s *stage) follow(ctx context.Context, t *try) {
 	}
 	hasStopped := !t.isAcknowledged() && (t.retries > 0 || t.step < o.Steps-1 || !s.isDone(t))
 	if isSuspect || hasStopped || !s.compares(o) || t.plan.isLate {
+		t.isFamiliar = isSuspect && s.order != nil && s.kindOf(t, differences).hasRepeat()
 		s.restore(ctx, t)
 	}
 	if isSuspect {

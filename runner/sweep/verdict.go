@@ -9,6 +9,7 @@ import (
 
 	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics"
+	"chaosctl/metrics/history"
 	"chaosctl/runner/sweep/rows"
 )
 
@@ -41,6 +42,8 @@ type kind struct {
 	waiting     []*try
 	isWitnessed bool
 }
+
+func (k *kind) hasRepeat() bool { return len(k.proving)+len(k.guilty) > 0 }
 
 func (s *stage) compares(o *subject) bool {
 	return s.ComparesRows && !o.isMixed() && !o.IsRead && len(o.runs) > 0
@@ -114,7 +117,7 @@ func (s *stage) judge(ctx context.Context, t *try) {
 	case len(t.verdict.damage) > 0:
 		s.repeatIfNew(t, differences)
 	case len(differences) > 0:
-		s.list(t, differences)
+		s.list(ctx, t, differences)
 	}
 	if t.blocksUser {
 		s.judgeUser(ctx, t)
@@ -239,12 +242,26 @@ func (s *stage) conclude(ctx context.Context, t *try, p Problem) {
 	}
 }
 
-// list keeps the fault as a suspect, in case that an invariant minds its difference.
-func (s *stage) list(t *try, differences []rows.Difference) {
-	if e := s.effectOf(t, differences); e.Kind() != "" {
-		s.result.Database.Effects = append(s.result.Database.Effects, e)
-		s.Clear(t.window, false)
+// list keeps the fault as a suspect, in case that an invariant minds its difference. The first one of a kind asks them at once, because
+// later damage would hide their answer.
+func (s *stage) list(ctx context.Context, t *try, differences []rows.Difference) {
+	e := s.effectOf(t, differences)
+	if e.Kind() == "" {
+		return
 	}
+	isNew := !slices.ContainsFunc(s.result.Database.Effects, func(other history.Effect) bool {
+		return other.Operation == e.Operation && slices.Equal(other.Parts, e.Parts)
+	})
+	s.result.Database.Effects = append(s.result.Database.Effects, e)
+	s.Clear(t.window, false)
+	if isNew && s.HasInvariants && !s.hasDamage && !s.hasOpenSuspect() {
+		s.result.HasEnded = s.result.HasEnded || !s.IsUndamaged(ctx)
+	}
+}
+
+// hasOpenSuspect reports whether some damage has neither been confirmed nor ended.
+func (s *stage) hasOpenSuspect() bool {
+	return slices.ContainsFunc(s.unjudged, func(t *try) bool { return t.verdict.kind != nil || t.plan.original != nil })
 }
 
 // listUnproven finds the damage for whose proof the time has not sufficed.

@@ -98,7 +98,7 @@ func (s *stage) sendWitnesses(ctx context.Context, o *subject) (witnesses []*run
 // Suppose that one step uploads a video, and the next one withdraws it. Undisturbed, that cancels its job. A fault delays the second step, so
 // the job is done by then. That difference is one of timing, which a slow user causes without any fault.
 func (s *stage) sendSlowWitness(ctx context.Context, o *subject) []*run {
-	if o.Steps < 2 || o.hasSlowRun || len(s.ledger.isLate) == 0 || !s.warmUp(ctx, o) {
+	if o.Steps < 2 || o.hasSlowRun || len(o.runs) == 0 || len(s.ledger.isLate) == 0 || !s.warmUp(ctx, o) {
 		return nil
 	}
 	o.hasSlowRun = true
@@ -115,11 +115,14 @@ func (s *stage) sendSlowWitness(ctx context.Context, o *subject) []*run {
 	return []*run{r}
 }
 
-// isUndone reports whether an undisturbed run has changed nothing, or lacks only late work.
+// isUndone reports whether an undisturbed run has changed nothing, or lacks a kind of late work that all earlier ones have had.
 func (s *stage) isUndone(o *subject, r *run) bool {
-	lacks := func(in scope) bool {
-		differences := s.ledger.baseline(o, in).Compare(s.ledger.within(r, in))
-		return slices.ContainsFunc(differences, func(d rows.Difference) bool { return d.How == rows.Lacks || d.How == rows.Extra && in.hasLate })
+	isAbsent := func(c rows.Change) bool {
+		lacksIt := func(r *run) bool {
+			return !slices.ContainsFunc(r.changes, func(other rows.Change) bool { return other.Kind() == c.Kind() })
+		}
+		isWork := c.IsLate && !s.ledger.isSlow[c.Kind()] || len(r.changes) == 0
+		return isWork && lacksIt(r) && !slices.ContainsFunc(o.runs, lacksIt)
 	}
-	return lacks(scope{o.Steps, true}) && (len(r.changes) == 0 || o.hasLateWork() && !lacks(scope{steps: o.Steps}))
+	return slices.ContainsFunc(o.runs[0].changes, isAbsent)
 }
