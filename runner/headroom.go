@@ -40,6 +40,7 @@ type headroom struct {
 	awaitsStarts bool
 	hasStarted   map[*try]bool // the running tries whose cluster is ready
 
+	// These describe the cycle of the sweep, and whether the campaign has a new failure.
 	isSweeping, isSweepStarting, isSweepMinor, hasFailed bool
 
 	awaitsControl bool // the verdict needs the control for losses, so that may exceed the most clusters
@@ -128,9 +129,6 @@ func (h *headroom) hasRoom(running, processors int) bool {
 		return false
 	}
 	most := min(cmp.Or(h.perCore, maxClustersPerCore)*processors+len(h.solo), maxClustersPerCore*processors)
-	if h.isSweeping { // A sweep sends one request at a time, so each wait for a processor delays all its tries.
-		most = min(most, processors)
-	}
 	if h.favorsSweep() {
 		most = min(most, processors/2)
 	}

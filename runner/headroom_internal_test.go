@@ -6,6 +6,7 @@ import (
 
 	"chaosctl/metrics"
 	"chaosctl/metrics/profile"
+	"chaosctl/runner/cycle"
 	"chaosctl/runner/event"
 )
 
@@ -80,6 +81,28 @@ func TestNoClusterIsAddedWhileAnApplicationStarts(t *testing.T) {
 		h.observe(step.delivery, 1)
 		if got := h.update(h.at.Add(time.Second), 0, 1, 2); got != step.want {
 			t.Errorf("step %d: a second cluster is admitted: %v", i, got)
+		}
+	}
+}
+
+func TestSweepHasTheProcessorsWhileNoVerdictWaits(t *testing.T) {
+	h := newHeadroom()
+	h.beginSweep()
+	sweeping := &try{}
+	sweeping.Sweep = &cycle.Sweep{}
+	for i, step := range []struct {
+		event.Event
+		want bool
+	}{
+		{event.Event{Type: event.StageStarted, Stage: "start"}, true},
+		{event.Event{Type: event.StageStarted, Stage: "warmup"}, false},
+		{event.Event{Type: event.CycleFinished, Record: &metrics.Record{Verdict: metrics.Fail}}, true},
+		{event.Event{Type: event.SweepAdvanced}, true},
+		{event.Event{Type: event.SweepAdvanced, IsMinor: true}, false},
+	} {
+		h.observe(delivery{from: sweeping, Event: step.Event}, 1)
+		if h.favorsSweep() != step.want {
+			t.Errorf("step %d: the sweep is favored: %v", i, !step.want)
 		}
 	}
 }

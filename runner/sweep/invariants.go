@@ -72,6 +72,11 @@ func (s *stage) stillBroken(ctx context.Context, t *try, damage metrics.Signatur
 		names = append(names, s.named[damage]...)
 	}
 	now := s.Evaluate(ctx, t.began, t.attempts[0].Returned)
+	mayAwaitWork := func(name string) bool { return now[name].IsEventual && !slices.Contains(s.named[damage], name) }
+	if len(s.ledger.isLate) > 0 && slices.ContainsFunc(brokenNames(now), mayAwaitWork) { // The work of later runs may be open.
+		s.idle(ctx, s.quietTime(), nil)
+		now = s.Evaluate(ctx, t.began, t.attempts[0].Returned)
+	}
 	maps.DeleteFunc(now, func(name string, e Evaluation) bool {
 		readsBackTry := e.Missing != nil && t.retries == 0 && t.race == nil
 		return !e.IsBroken() || !slices.Contains(names, name) && !readsBackTry

@@ -2,6 +2,7 @@ package sweep
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -35,6 +36,10 @@ type ledger struct {
 	// A late kind has joined an undisturbed run after its response. A slow one has taken longer than a try gets.
 	isLate, isSlow map[rows.Kind]bool
 
+	// An undivided kind has come without an owner, as the sum for a batch of jobs does. Which runs get it is chance, so it is not compared.
+	isUndivided map[rows.Kind]bool
+	// lastSeen has the time of the latest change of each kind, whoever has got it.
+	lastSeen map[rows.Kind]time.Duration
 	// unowned has the movements of numbers that belong to no run.
 	unowned []movement
 	// backlog has the first late change of each run, in the order of their arrival.
@@ -67,7 +72,8 @@ func newLedger() *ledger {
 	return &ledger{
 		byKey: map[int]*run{}, byID: map[string][]insertion{}, warmUp: &run{isFirst: true}, namesRun: map[rows.Kind]bool{},
 		isShared: map[rows.Kind]bool{}, isBackground: map[rows.Kind]bool{}, isAnonymous: map[rows.Kind]bool{},
-		isLate: map[rows.Kind]bool{}, isSlow: map[rows.Kind]bool{},
+		isLate: map[rows.Kind]bool{}, isSlow: map[rows.Kind]bool{}, isUndivided: map[rows.Kind]bool{},
+		lastSeen: map[rows.Kind]time.Duration{},
 	}
 }
 
@@ -129,8 +135,10 @@ func (l *ledger) add(all []sighting, limit time.Duration, isLearning bool) (unna
 	}
 	for i, s := range all {
 		kind := s.Kind()
+		l.lastSeen[kind] = s.at
 		owner := l.named(s)
-		if owner == nil {
+		isIndirect := owner == nil
+		if isIndirect {
 			owner = l.ownerOfTransaction(all, i)
 		}
 		mayBePrompt := l.mayBePrompt(s)
@@ -138,15 +146,19 @@ func (l *ledger) add(all []sighting, limit time.Duration, isLearning bool) (unna
 			l.isShared[kind] = true
 		}
 		switch {
-		case mayBePrompt && (owner == nil || owner == s.during || owner.isReference || owner.isFirst || l.isShared[kind] || !l.isRepair(all, i)):
+		case mayBePrompt && (owner == nil || owner == s.during || l.isShared[kind] || !l.isRepair(all, i)):
 			l.give(s.during, s)
 		case l.isAnonymous[kind]:
 			l.giveLate(l.latest, s, limit)
 			l.latest.anonymous++
 		case owner == l.warmUp:
 		case owner != nil:
+			s.IsIndirect = isIndirect && owner != s.during
 			l.giveLate(owner, s, limit)
 		default:
+			if l.isInBatch(all, s) {
+				l.isUndivided[kind] = true
+			}
 			unnamed = append(unnamed, s)
 			for _, d := range rows.Movements([]rows.Change{s.Change.Change}) {
 				l.unowned = append(l.unowned, movement{d, s.at})
@@ -156,22 +168,42 @@ func (l *ledger) add(all []sighting, limit time.Duration, isLearning bool) (unna
 	return unnamed
 }
 
+// mayBePrompt is false for a new kind of change in a table that only workers use.
 func (l *ledger) mayBePrompt(s sighting) bool {
-	return s.during != nil && !s.IsOfWorker && !l.isBackground[s.Kind()]
+	if s.during == nil || s.IsOfWorker || l.isBackground[s.Kind()] {
+		return false
+	}
+	isInTable := func(kind rows.Kind) bool { return kind.Table == s.Table }
+	isOfWorkers := slices.ContainsFunc(slices.Collect(maps.Keys(l.isLate)), isInTable)
+	return !isOfWorkers || s.during.usuallyMakes(s.Step, isInTable) || l.newestIn(s.Change) == s.during
 }
 
-// isRepair takes a change of an older try that a serving node has made during a step. It tells a reconciler in that node from the step.
+// isRepair takes a change of an older run that a serving node has made during a step. It tells a reconciler in that node from the step.
 //
 // Suppose that a try has left an empty basket. The next order of its user adds a line to that basket, and to no other. That is the usual work
-// of its step. If the order has added a line to a basket of its own too, or never adds one, then something else is completing the try.
+// of its step. If the order has added a line to a basket of its own too, never adds one, or the line has the old key, then
+// something else is completing the try.
 func (l *ledger) isRepair(all []sighting, position int) bool {
 	during := all[position].during
 	isOwn := func(s sighting) bool { return l.named(s) == during }
 	transaction := each.Filter(all, func(s sighting) bool { return s.Transaction == all[position].Transaction })
 	return !slices.ContainsFunc(transaction, isOwn) && slices.ContainsFunc(transaction, func(s sighting) bool {
 		hasOwn := slices.ContainsFunc(all, func(other sighting) bool { return other.Kind() == s.Kind() && isOwn(other) })
-		return l.named(s) != nil && (hasOwn || l.byKey[s.Key] != nil && s.Action() == rows.Insert || !during.usuallyChanges(s.Table, s.Step))
+		owner := l.named(s)
+		isUsual := during.usuallyMakes(s.Step, func(kind rows.Kind) bool { return kind == s.Kind() })
+		return owner != nil && (hasOwn || l.byKey[s.Key] == owner || !isUsual)
 	})
+}
+
+// isInBatch reports whether the transaction of a change has the rows of several runs.
+func (l *ledger) isInBatch(all []sighting, s sighting) bool {
+	var owners []*run
+	for _, other := range all {
+		if owner := l.newestIn(other.Change); owner != nil && other.Transaction == s.Transaction {
+			owners = each.AppendNew(owners, owner)
+		}
+	}
+	return len(owners) > 1
 }
 
 // ownerOfTransaction returns the only run that the other changes of a transaction name, or nil. A batch cannot be divided.
@@ -216,6 +248,7 @@ func (l *ledger) giveLate(r *run, s sighting, limit time.Duration) {
 	}
 	if r.isReference {
 		l.isLate[kind] = true
+		l.isBackground[kind] = l.isBackground[kind] || s.during == nil // Its worker has been too slow for the idle window.
 	}
 	if r.isReference && isOverdue {
 		l.isSlow[kind] = true

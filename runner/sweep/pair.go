@@ -83,7 +83,7 @@ func (s *stage) tryPair(ctx context.Context, p *plan, plan race.Plan) {
 }
 
 func (p *pair) orderOfSecond() string {
-	if p.Second != p.First {
+	if p.Second != p.First || p.IsOtherClient && p.Shared > 0 {
 		return secondBefore
 	}
 	return firstBefore

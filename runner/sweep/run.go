@@ -36,10 +36,10 @@ func (r *run) last() history.Operation { return r.attempts[len(r.attempts)-1] }
 
 func (r *run) isAcknowledged() bool { return r.last().Outcome == history.OK }
 
-// usuallyChanges reports whether undisturbed runs change a table in a step. A pair has only one reading for all steps.
-func (r *run) usuallyChanges(table string, step int) bool {
+// usuallyMakes reports whether undisturbed runs make some kind of change in a step. A pair has only one reading for all steps.
+func (r *run) usuallyMakes(step int, matches func(rows.Kind) bool) bool {
 	isIt := func(c rows.Change) bool {
-		return c.Table == table && !c.IsLate && (c.Step == step || len(r.subjects) > 1)
+		return !c.IsLate && (c.Step == step || len(r.subjects) > 1) && matches(c.Kind())
 	}
 	return slices.ContainsFunc(r.subjects, func(o *subject) bool { return len(o.runs) > 0 && slices.ContainsFunc(o.runs[0].changes, isIt) })
 }
@@ -106,7 +106,8 @@ func (l *ledger) within(r *run, in scope) (changes []rows.Change) {
 	for _, c := range r.changes {
 		kind := c.Kind()
 		c.IsLate = c.IsLate || l.isLate[kind]
-		if !l.isSlow[kind] && (c.IsLate && in.hasLate || !c.IsLate && c.Step < in.steps) {
+		isChance := l.isSlow[kind] || c.IsIndirect && l.isUndivided[kind]
+		if !isChance && (c.IsLate && in.hasLate || !c.IsLate && c.Step < in.steps) {
 			changes = append(changes, c)
 		}
 	}
@@ -115,7 +116,7 @@ func (l *ledger) within(r *run, in scope) (changes []rows.Change) {
 
 // baseline learns it again whenever late changes have joined the undisturbed runs.
 func (l *ledger) baseline(o *subject, in scope) *rows.Baseline {
-	version := len(o.runs) + len(l.isLate) + len(l.isSlow)
+	version := len(o.runs) + len(l.isLate) + len(l.isSlow) + len(l.isUndivided)
 	for _, r := range o.runs {
 		version += len(r.changes)
 	}

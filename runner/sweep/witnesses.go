@@ -19,7 +19,7 @@ const (
 
 // awaitsWitnesses adds further undisturbed runs to the baselines of a failed try, and reports whether their late work is still to come.
 //
-// If they all lack late work too, or change nothing at all, the fault has broken the service for good. A repeat could not show that, so
+// If some work has not happened at all since they began, the fault has broken the service for good. A repeat could not show that, so
 // the try is reported once a slow timer has had twice the limit.
 func (s *stage) awaitsWitnesses(ctx context.Context, t *try, differences []rows.Difference) bool {
 	v := &t.verdict
@@ -45,8 +45,9 @@ func (s *stage) awaitsWitnesses(ctx context.Context, t *try, differences []rows.
 		}
 	}
 	for o, witnesses := range v.witnesses {
+		hasCeased := func(kind rows.Kind) bool { return s.ledger.lastSeen[kind] < witnesses[0].began }
 		isStuck := func() bool {
-			return len(witnesses) > 0 && slices.Contains(t.references(), o) && !slices.ContainsFunc(witnesses, func(r *run) bool { return !s.isUndone(o, r) })
+			return len(witnesses) > 0 && slices.Contains(t.references(), o) && slices.ContainsFunc(s.absentWork(o, witnesses[0]), hasCeased)
 		}
 		if isStuck() {
 			s.idle(ctx, t.ended+2*s.Limit-s.Elapsed(), func() bool { return !isStuck() })
@@ -73,7 +74,7 @@ func (s *stage) worthWitnesses(ctx context.Context, t *try) []*subject {
 
 // hasSettled keeps a witness out of a baseline while its job waits behind others.
 func (s *stage) hasSettled(o *subject, r *run) bool {
-	return !o.hasLateWork() || !s.isUndone(o, r) || s.Elapsed()-s.ledger.turnOf(r) >= s.quietTime()
+	return !o.hasLateWork() || len(s.absentWork(o, r)) == 0 || s.Elapsed()-s.ledger.turnOf(r) >= s.quietTime()
 }
 
 func (s *stage) sendWitnesses(ctx context.Context, o *subject) (witnesses []*run) {
@@ -115,14 +116,14 @@ func (s *stage) sendSlowWitness(ctx context.Context, o *subject) []*run {
 	return []*run{r}
 }
 
-// isUndone reports whether an undisturbed run has changed nothing, or lacks a kind of late work that all earlier ones have had.
-func (s *stage) isUndone(o *subject, r *run) bool {
+// absentWork returns the kinds of change that all earlier runs have had and an undisturbed one lacks, if they are late or it has none at all.
+func (s *stage) absentWork(o *subject, r *run) []rows.Kind {
 	isAbsent := func(c rows.Change) bool {
 		lacksIt := func(r *run) bool {
 			return !slices.ContainsFunc(r.changes, func(other rows.Change) bool { return other.Kind() == c.Kind() })
 		}
-		isWork := c.IsLate && !s.ledger.isSlow[c.Kind()] || len(r.changes) == 0
+		isWork := c.IsLate && !c.IsIndirect && !s.ledger.isSlow[c.Kind()] || len(r.changes) == 0
 		return isWork && lacksIt(r) && !slices.ContainsFunc(o.runs, lacksIt)
 	}
-	return slices.ContainsFunc(o.runs[0].changes, isAbsent)
+	return each.Map(each.Filter(o.runs[0].changes, isAbsent), rows.Change.Kind)
 }

@@ -31,6 +31,8 @@ type Change struct {
 	// Step is that of its operation, from 0. A late change has come after the response, and has none.
 	Step   int
 	IsLate bool
+	// IsIndirect is set if only its transaction ties a late change to its run.
+	IsIndirect bool
 }
 
 // Identify sets the IDs from the columns of the primary key. A table without one has only its values to tell its rows apart.
