@@ -246,12 +246,18 @@ func (s *stage) conclude(ctx context.Context, t *try, p Problem) {
 // later damage would hide their answer.
 func (s *stage) list(ctx context.Context, t *try, differences []rows.Difference) {
 	e := s.effectOf(t, differences)
-	if e.Kind() == "" {
-		return
-	}
 	isNew := !slices.ContainsFunc(s.result.Database.Effects, func(other history.Effect) bool {
 		return other.Operation == e.Operation && slices.Equal(other.Parts, e.Parts)
 	})
+	if o := s.worthWitnesses(ctx, t)[0]; isNew && e.Kind() != "" && !o.hasLateWork() { // A log may vary without any fault.
+		o.runs = append(o.runs, s.sendWitnesses(ctx, o)...)
+		if len(s.examine(ctx, t, true)) == 0 {
+			return
+		}
+	}
+	if e.Kind() == "" {
+		return
+	}
 	s.result.Database.Effects = append(s.result.Database.Effects, e)
 	s.Clear(t.window, false)
 	if isNew && s.HasInvariants && !s.hasDamage && !s.hasOpenSuspect() {

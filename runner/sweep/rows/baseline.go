@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"chaosctl/internal/stdlib/each"
 )
 
 // The texts that replace the value of a masked column.
@@ -43,7 +45,7 @@ type Baseline struct {
 
 	// These hold every write, also one that a later one has replaced.
 	tables    map[string]bool
-	getsRows  map[string]bool
+	inserts   map[string]int // It has the most of one run, by table.
 	isUpdated map[column]bool
 	values    map[column]map[string]bool
 
@@ -63,7 +65,7 @@ type Baseline struct {
 // Learn returns the baseline of some runs. It takes over the masks of other baselines, which may have had more runs and more users.
 func Learn(runs [][]Change, others ...*Baseline) *Baseline {
 	b := &Baseline{
-		tables: map[string]bool{}, getsRows: map[string]bool{}, isUpdated: map[column]bool{}, values: map[column]map[string]bool{},
+		tables: map[string]bool{}, inserts: map[string]int{}, isUpdated: map[column]bool{}, values: map[column]map[string]bool{},
 		isMasked: map[site]bool{}, isOptional: map[site]bool{}, isIrregular: map[column]bool{}, cursors: map[column]float64{},
 		isVarying: map[site]bool{}, needsRow: map[site]bool{},
 	}
@@ -88,7 +90,7 @@ func Learn(runs [][]Change, others ...*Baseline) *Baseline {
 func (b *Baseline) addWrites(changes []Change) {
 	for _, c := range changes {
 		b.tables[c.Table] = true
-		b.getsRows[c.Table] = b.getsRows[c.Table] || c.Action() == Insert
+		b.inserts[c.Table] = max(b.inserts[c.Table], countInserts(changes, c.Table))
 		for _, name := range c.written() {
 			at := column{c.Table, name}
 			b.isUpdated[at] = b.isUpdated[at] || c.Action() == Update
@@ -98,6 +100,10 @@ func (b *Baseline) addWrites(changes []Change) {
 			b.values[at][c.New[name].text] = true
 		}
 	}
+}
+
+func countInserts(changes []Change, table string) int {
+	return each.Count(changes, func(c Change) bool { return c.Table == table && c.Action() == Insert })
 }
 
 // differing returns the sites at which some runs have different sets of values.

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/history"
 )
 
@@ -50,7 +51,19 @@ func (b *Baseline) Compare(changes []Change) []Difference {
 			all = append(all, fact{site: at}.difference(Lacks))
 		}
 	}
-	return sorted(append(all, b.differences(b.facts, found)...))
+	for _, d := range b.differences(b.facts, found) {
+		// A row that is left although no more than usual were added has missed its deletion.
+		if d.How == Extra && d.Action == Insert && countInserts(changes, d.Table) <= b.inserts[d.Table] && b.deletes(d.Table) {
+			d.How, d.Action = Lacks, Delete
+		}
+		all = append(all, d)
+	}
+	return sorted(all)
+}
+
+// deletes reports whether the runs remove some of their own new rows from a table.
+func (b *Baseline) deletes(table string) bool {
+	return each.Count(b.facts, func(f fact) bool { return f.site == site{column{table: table}, Insert} }) < b.inserts[table]
 }
 
 func (b *Baseline) differences(usual, found []fact) (all []Difference) {
@@ -190,7 +203,7 @@ func Tables(changes []Change) (tables []string) {
 // runs never use, is only the trace of an attempt.
 func (b *Baseline) WorkIn(changes []Change) (tables []string) {
 	for _, f := range b.factsOf(net(changes)) {
-		isUsual := b.tables[f.table] && (f.action != Insert || b.getsRows[f.table])
+		isUsual := b.tables[f.table] && (f.action != Insert || b.inserts[f.table] > 0)
 		if isUsual && !b.isLog(f.table) && (!b.isVarying[f.site] || b.needsRow[f.site]) && !slices.Contains(tables, f.table) {
 			tables = append(tables, f.table)
 		}

@@ -178,7 +178,7 @@ func (j judge) excuse(d Difference) string {
 	switch {
 	case d.lacksTime && len(j.Usual.Compare(j.beforeHit())) > 1:
 		return isOnlyTime
-	case isNewRow && !j.Usual.getsRows[d.Table], d.How == Extra && !j.Usual.tables[d.Table],
+	case isNewRow && j.Usual.inserts[d.Table] == 0, d.How == Extra && !j.Usual.tables[d.Table],
 		d.How == Extra && d.Action == Update && !j.Usual.isUpdated[at]:
 		return isReaction
 	case j.marks[at] && !j.Usual.isUpdated[at], isNewRow && j.isMarked(d.Table), isNewRow && j.SawError && len(j.marks) > 0:

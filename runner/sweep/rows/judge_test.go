@@ -59,6 +59,7 @@ func TestJudge(t *testing.T) {
 		{name: "the same rows with other ids and times", usual: order + item + stock, got: order + item + stock},
 		{name: "a missing row", usual: order + item, got: order, want: "lacks items"},
 		{name: "a second row", usual: order, got: order + second, want: "extra orders"},
+		{name: "a row that was not deleted", usual: order + job + "jobs {'id':ID} > -", got: order + job, want: "lacks jobs"},
 		{name: "a higher total", usual: order, got: strings.Replace(order, "80", "100", 1), want: "wrong orders.total"},
 		{name: "a number that has moved twice", usual: stock, got: "stock {'id':1,'left':9} > {'id':1,'left':5}", want: "extra stock.left"},
 		{

@@ -49,14 +49,15 @@ func TestSlowWorkerGetsTheMeasuredTimeForItsBacklog(t *testing.T) {
 	run := []string{"run", "--system", "mailer.yaml", "--set", "seconds=0.05"}
 	p := mailerProject(t)
 	search := p.command(t, currentUser(), "version")
-	search.Args = slices.Concat(search.Args[:1], run, []string{"--cycles", "2", "--seed", "1", "--id", "search"}) // with the default limits
+	search.Args = slices.Concat(search.Args[:1], run, []string{"--cycles", "3", "--seed", "1", "--id", "search"}) // with the default limits
 	p.runCommand(t, search)
 	var work time.Duration
 	for r, err := range reports.Records(filepath.Join(p.dir, "runs/search")) {
 		if err != nil || len(r.Symptoms) > 0 {
 			t.Fatalf("the search has failed: %+v, %v", r.Symptoms, err)
 		}
-		work, _ = time.ParseDuration(faultexpr.Split(r.FaultSpec).Settings().Param("work"))
+		given, _ := time.ParseDuration(faultexpr.Split(r.FaultSpec).Settings().Param("work"))
+		work = max(work, given) // The sweep and the survey have none.
 	}
 	if work < perMail {
 		t.Fatalf("the search gives each mail %v", work)
