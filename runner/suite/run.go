@@ -260,7 +260,7 @@ func (r *Run) requestsSince(since time.Time) (all []sent) {
 	if r.Known != nil {
 		background = r.Known.background
 	}
-	for _, l := range r.Proxy.LogSince(since) {
+	for _, l := range proxy.WithoutHandshakes(r.Proxy.LogSince(since)) {
 		from := r.Roles.Of(l.From)
 		to := r.Roles.Of(l.To)
 		q := request{From: from.Name, To: to.Name, Name: l.Name, IsRead: l.IsRead, IsExternal: to.External, IsSQL: slices.Contains(r.SQLNodes, l.To)}

@@ -93,6 +93,8 @@ type plan struct {
 	// original is the suspect that the plan repeats. If that was a race, hold is its request.
 	original *try
 	hold     *race.Request
+	// confirmations counts the earlier repeats that have had its damage.
+	confirmations int
 }
 
 // point is a request that each run of an operation causes, or that workers send.

@@ -53,6 +53,8 @@ type stage struct {
 	tries    []*try
 	unjudged []*try
 	kinds    map[string]*kind
+	// refutations counts the damage that a repeat has not shown again.
+	refutations map[history.Place]int
 	// named has the invariants that damage with a signature has broken.
 	named                 map[metrics.Signature][]string
 	hasSuspect, hasDamage bool
@@ -68,8 +70,8 @@ func newStage(service Service, c Config) *stage {
 		Service: service, Config: c, random: rand.New(rand.NewPCG(c.Seed, 0)),
 		ledger: newLedger(), subjects: map[string]*subject{}, pairs: map[history.Pair]*pair{},
 		user: service.NewUser(), spareUser: service.NewUser(), isWarm: map[warmth]bool{},
-		deviations: map[*run][]rows.Difference{},
-		sources:    map[*run]map[int][]string{}, kinds: map[string]*kind{}, named: map[metrics.Signature][]string{}, bracketed: map[string]bool{},
+		deviations: map[*run][]rows.Difference{}, refutations: map[history.Place]int{},
+		sources: map[*run]map[int][]string{}, kinds: map[string]*kind{}, named: map[metrics.Signature][]string{}, bracketed: map[string]bool{},
 	}
 }
 

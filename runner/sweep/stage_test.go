@@ -129,6 +129,29 @@ func TestBatchOfAWorkerIsDivided(t *testing.T) {
 	})
 }
 
+func TestDamageThatComesByChanceNeedsFurtherRepeats(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		// The first try differs, its repeat does not, and the next repeat does again.
+		s, _ := search(t, time.Minute, func(s *shop, key string) bool {
+			s.write(key, "orders")
+			for !s.stored["orders"+key] {
+				s.write(key, "orders")
+			}
+			if isChance := s.fault != nil && !s.stored["seen"+s.fault.window] && (s.rounds == 1 || s.rounds == 4); !isChance {
+				s.insert(key, "items", 0)
+			}
+			if s.fault != nil {
+				s.stored["seen"+s.fault.window] = true
+			}
+			return true
+		})
+		if s.found() != "" || s.rounds < 5 {
+			t.Errorf("in %d rounds, it finds %q", s.rounds, s.found())
+		}
+	})
+}
+
 func TestSuspectsShareOneWait(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -111,7 +111,14 @@ func (s *stage) judge(ctx context.Context, t *try) {
 	s.result.Database.Compared += countIf(s.compares(t.subject))
 	switch {
 	case original != nil && !s.confirms(ctx, t, original):
+		for _, d := range original.verdict.damage {
+			s.refutations[d.Place]++
+		}
 		s.refute(original)
+	case original != nil && s.mayBeChance(t):
+		again := *t.plan
+		again.confirmations++
+		s.queue = slices.Insert(s.queue, 0, &again)
 	case len(t.verdict.damage) > 0 && s.isProof(t.plan):
 		s.report(ctx, t, differences)
 	case len(t.verdict.damage) > 0:
@@ -148,6 +155,17 @@ func (s *stage) retryLate(ctx context.Context, t *try) bool {
 func (s *stage) confirms(ctx context.Context, t, original *try) bool {
 	lasting := s.failing(s.examine(ctx, original, true))
 	return slices.ContainsFunc(t.verdict.damage, func(d rows.Difference) bool { return slices.ContainsFunc(lasting, d.IsLike) })
+}
+
+// mayBeChance reports whether a repeat needs a further one, because its places have differed in tries that did not repeat.
+//
+// Suppose that one run in twenty gets a row of another. Among 300 tries, that makes 15 suspects, and one of their repeats probably differs
+// too. Each repeat that does not therefore asks for one more confirmation.
+func (s *stage) mayBeChance(repeat *try) bool {
+	isProven := func(d rows.Difference) bool {
+		return repeat.plan.confirmations >= min(s.refutations[d.Place], mostRepeats)
+	}
+	return !slices.ContainsFunc(repeat.verdict.damage, isProven)
 }
 
 func (s *stage) kindOf(t *try, differences []rows.Difference) *kind {

@@ -94,21 +94,19 @@ func (s *stage) sendWitnesses(ctx context.Context, o *subject) (witnesses []*run
 	return witnesses
 }
 
-// sendSlowWitness lets the workers catch up after each step, once for each operation.
+// sendSlowWitness lets the workers catch up before and after each step, once for each operation. So it shares no batch.
 //
 // Suppose that one step uploads a video, and the next one withdraws it. Undisturbed, that cancels its job. A fault delays the second step, so
 // the job is done by then. That difference is one of timing, which a slow user causes without any fault.
 func (s *stage) sendSlowWitness(ctx context.Context, o *subject) []*run {
-	if o.Steps < 2 || o.hasSlowRun || len(o.runs) == 0 || len(s.ledger.isLate) == 0 || !s.warmUp(ctx, o) {
+	if o.hasSlowRun || len(o.parts) > 0 || len(o.runs) == 0 || len(s.ledger.isLate) == 0 || !s.warmUp(ctx, o) {
 		return nil
 	}
 	o.hasSlowRun = true
 	s.prepare(ctx, o)
-	r := s.send(ctx, o, func(r *run) {
-		if r.step < o.Steps-1 {
-			s.idle(ctx, s.quietTime()/2, nil)
-		}
-	})
+	pause := func(*run) { s.idle(ctx, s.quietTime()/2, nil) }
+	pause(nil)
+	r := s.send(ctx, o, pause)
 	if !r.isAcknowledged() {
 		return nil
 	}
