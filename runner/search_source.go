@@ -100,10 +100,9 @@ func (s *searchSource) next() *try {
 	return &try{Shard: shard}
 }
 
-// nextOfSweep returns a cycle that chooses its own rounds, or nil. The numbers after its own are for the tries that fail in it.
+// nextOfSweep returns a cycle that chooses its own rounds, or nil. The free numbers after its own are for the tries that fail in it.
 func (s *searchSource) nextOfSweep() *try {
-	free := s.findFreeNumbers()
-	if s.limit.isOver() || s.owesSequel || free == 0 {
+	if s.findFreeNumbers() == 0 || s.limit.isOver() || s.owesSequel {
 		return nil
 	}
 	hasOwnCluster := s.plan.Parallel > 1 || !s.isLocal
@@ -114,8 +113,9 @@ func (s *searchSource) nextOfSweep() *try {
 	shard := s.shardOf([]string{c.Schedule})
 	shard.Limits = map[int]time.Duration{shard.First: c.Limit}
 	shard.Sweep = &cycle.Sweep{Order: order}
-	for ; s.takesBack() && s.number < shard.First+free; s.number++ {
+	for s.takesBack() && len(shard.Sweep.Numbers) < search.MaxCycles-1 && s.findFreeNumbers() > 0 {
 		shard.Sweep.Numbers = append(shard.Sweep.Numbers, s.number)
+		s.number++
 	}
 	return &try{Shard: shard}
 }

@@ -8,6 +8,7 @@ import (
 
 	"chaosctl/faults"
 	"chaosctl/metrics"
+	"chaosctl/metrics/history"
 	"chaosctl/metrics/profile"
 	"chaosctl/runner/schedule"
 	"chaosctl/runner/search"
@@ -48,6 +49,27 @@ func TestResumedSearchRunsExactlyTheMissingCycles(t *testing.T) {
 	maps.DeleteFunc(want, func(number int, _ string) bool { return slices.Contains(finished, number) })
 	if got := generate(finished...); len(got) != cycles-len(finished) || !slices.Equal(slices.Sorted(maps.Keys(got)), slices.Sorted(maps.Keys(want))) {
 		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestResumedSweepHasNumbersForItsFailedTries(t *testing.T) {
+	p := searchPlan(t, MaxCycles)
+	p.Search.Surveys = true
+	p.Parallel = 2
+	p.Nodes = 2
+	p.Service.Roles = history.Roles{{Name: "web", Count: 1, Serves: true}, {Name: "db", Count: 1, HoldsData: true}}
+	offer, err := schedule.Parse(p.Registry.Faults, "drop_acks")
+	if err != nil {
+		t.Fatal(err)
+	}
+	p.Schedules = append(p.Schedules, offer)
+	s := newSource(p, nil, &timeLimit{deadline: time.Now().Add(p.For)})
+	for _, number := range []int{2, 4} {
+		s.add(&metrics.Record{Cycle: number, Verdict: metrics.Fail, Sweep: &history.Sweep{TryOf: 1}})
+	}
+	first := s.next()
+	if first.Sweep == nil || len(first.Sweep.Numbers) != search.MaxCycles-1 || !slices.Equal(first.Sweep.Numbers[:3], []int{3, 5, 6}) {
+		t.Errorf("the sweep is %+v", first.Sweep)
 	}
 }
 

@@ -28,9 +28,9 @@ func (s *stage) compare(ctx context.Context, t *try, o *subject, in scope) []row
 	return rows.Judge(rows.Try{
 		Changes: s.ledger.within(t.run, scope{t.step + 1, in.hasLate}), Step: t.hitStep,
 		Usual: s.ledger.baseline(o, in), UntilHit: s.ledger.baseline(o, scope{min(t.hitStep+1, in.steps), in.hasLate}),
-		SawError: t.sawError, IsOwnRetry: isOwnRetry,
+		SawError: t.sawError, IsOwnRetry: isOwnRetry, HasGivenUp: t.sawError && (t.race != nil || !t.isAcknowledged()),
 		IsShown: func(table string) bool { return s.isShown(ctx, t.subject, table) },
-		Later:   s.movementsAfter(t.run),
+		Later:   s.movementsAfter(t.run), Following: func() [][]rows.Change { return s.ledger.changesAfter(t.run) },
 	})
 }
 

@@ -141,7 +141,7 @@ func (l *ledger) add(all []sighting, limit time.Duration, isLearning bool) (unna
 		if isIndirect {
 			owner = l.ownerOfTransaction(all, i)
 		}
-		mayBePrompt := l.mayBePrompt(s)
+		mayBePrompt := l.mayBePrompt(s) && (owner != nil || !isStray(s))
 		if isLearning && mayBePrompt && owner != nil && owner != s.during {
 			l.isShared[kind] = true
 		}
@@ -176,6 +176,19 @@ func (l *ledger) mayBePrompt(s sighting) bool {
 	isInTable := func(kind rows.Kind) bool { return kind.Table == s.Table }
 	isOfWorkers := slices.ContainsFunc(slices.Collect(maps.Keys(l.isLate)), isInTable)
 	return !isOfWorkers || s.during.usuallyMakes(s.Step, isInTable) || l.newestIn(s.Change) == s.during
+}
+
+// isStray takes a change during a step that names no run. It reports whether undisturbed runs make that update only to their own new rows.
+//
+// Suppose that a step creates a repository and stores its size. A queue in the same process meanwhile stores the size of an older one.
+func isStray(s sighting) bool {
+	kind := s.Kind()
+	mayUpdateOlderRow := func(o *subject) bool {
+		return !slices.ContainsFunc(o.runs, func(r *run) bool { return !r.hasUpdatedOlderRow(kind) })
+	}
+	isUsual := s.Action() == rows.Update && s.during.usuallyMakes(s.Step, func(other rows.Kind) bool { return other == kind })
+	isLearning := s.during.isReference // The other references may still lack their changes.
+	return isUsual && !isLearning && !slices.ContainsFunc(s.during.subjects, mayUpdateOlderRow)
 }
 
 // isRepair takes a change of an older run that a serving node has made during a step. It tells a reconciler in that node from the step.

@@ -44,6 +44,16 @@ func (r *run) usuallyMakes(step int, matches func(rows.Kind) bool) bool {
 	return slices.ContainsFunc(r.subjects, func(o *subject) bool { return len(o.runs) > 0 && slices.ContainsFunc(o.runs[0].changes, isIt) })
 }
 
+// hasUpdatedOlderRow reports whether a run has made a kind of update to a row that it has not inserted.
+func (r *run) hasUpdatedOlderRow(kind rows.Kind) bool {
+	return slices.ContainsFunc(r.changes, func(update rows.Change) bool {
+		isItsInsert := func(c rows.Change) bool {
+			return c.Action() == rows.Insert && c.Table == kind.Table && c.NewID == update.OldID
+		}
+		return update.Kind() == kind && !slices.ContainsFunc(r.changes, isItsInsert)
+	})
+}
+
 // isDeclined reports whether the application has refused the run for a reason of its own, such as a lack of money.
 func (r *run) isDeclined() bool {
 	return !r.isAcknowledged() && r.last().Code != 0 && !new(r.last()).IsServerError()
@@ -112,6 +122,16 @@ func (l *ledger) within(r *run, in scope) (changes []rows.Change) {
 		}
 	}
 	return changes
+}
+
+// changesAfter returns the changes of each later run.
+func (l *ledger) changesAfter(r *run) (all [][]rows.Change) {
+	for _, other := range l.byKey {
+		if other.began > r.began {
+			all = append(all, other.changes)
+		}
+	}
+	return all
 }
 
 // baseline learns it again whenever late changes have joined the undisturbed runs.

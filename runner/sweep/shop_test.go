@@ -88,6 +88,20 @@ func (s *shop) insert(key, table string, delay time.Duration) {
 	s.changes = append(s.changes, timedChange{c, s.Elapsed() + delay})
 }
 
+// resize stores the size of a row of orders, in a transaction of its own.
+func (s *shop) resize(id, size int) {
+	c := sweep.Change{Transaction: fmt.Sprint("resize", id, s.Elapsed()), Key: -1}
+	c.Table = "orders"
+	for row, size := range map[*rows.Row]int{&c.Old: 0, &c.New: size} {
+		var err error
+		if *row, _, err = rows.Parse(fmt.Appendf(nil, `{"id":%d,"size":%d}`, id, size), opkey.NewFinder("chaos-c1"), time.Now()); err != nil {
+			s.t.Fatal(err)
+		}
+	}
+	c.Identify([]string{"id"})
+	s.changes = append(s.changes, timedChange{c, s.Elapsed()})
+}
+
 func (s *shop) attempt(key string) history.Operation {
 	op := history.Operation{ID: "order", Index: s.attempts, Key: key, Outcome: history.Unknown, Code: 500}
 	s.attempts++

@@ -81,6 +81,17 @@ func TestSearchFindsExactlyTheBugs(t *testing.T) {
 			},
 			"drop_acks at INSERT INTO orders: done twice",
 		},
+		"a queue that updates an older row during a step": {order: func(s *shop, key string) bool {
+			isNew := !s.stored["orders"+key]
+			isAcknowledged := s.write(key, "orders")
+			if isNew && s.stored["orders"+key] {
+				s.resize(len(s.requests), 30)
+			}
+			if !isAcknowledged {
+				s.resize(-1, 50)
+			}
+			return isAcknowledged
+		}},
 		"a worker that ends during later tries": {order: func(s *shop, key string) bool {
 			isAcknowledged := s.write(key, "orders")
 			if s.stored["orders"+key] && !s.stored["invoices"+key] {

@@ -255,8 +255,11 @@ func (s *stage) conclude(ctx context.Context, t *try, p Problem) {
 	if s.Report(ctx, p) {
 		s.hasDamage = true
 		s.Clear(t.window, true)
-	} else {
-		s.result.HasEnded = true
+		return
+	}
+	s.result.HasEnded = true
+	for _, other := range s.tries { // One with a listed difference would share the blame.
+		s.Clear(other.window, other.window != t.window)
 	}
 }
 

@@ -44,10 +44,11 @@ type Baseline struct {
 	facts []fact
 
 	// These hold every write, also one that a later one has replaced.
-	tables    map[string]bool
-	inserts   map[string]int // It has the most of one run, by table.
-	isUpdated map[column]bool
-	values    map[column]map[string]bool
+	tables     map[string]bool
+	inserts    map[string]int // It has the most of one run, by table.
+	isUpdated  map[column]bool
+	isOfWorker map[string]bool // It is set for a table with late changes.
+	values     map[column]map[string]bool
 
 	// Of a masked column, only counts whether it is empty.
 	isMasked map[site]bool
@@ -55,7 +56,7 @@ type Baseline struct {
 	isOptional map[site]bool
 	// An irregular column moves by different amounts.
 	isIrregular map[column]bool
-	// A cursor follows the number of a new row, so it skips those that a rollback has used up.
+	// A cursor follows the number of a new row, so it skips those that a rollback has used up. It has that number, or is ahead by one.
 	cursors map[column]float64
 	// A varying site is not compared. If each run has a row there, a try needs at least one.
 	isVarying map[site]bool
@@ -67,7 +68,7 @@ func Learn(runs [][]Change, others ...*Baseline) *Baseline {
 	b := &Baseline{
 		tables: map[string]bool{}, inserts: map[string]int{}, isUpdated: map[column]bool{}, values: map[column]map[string]bool{},
 		isMasked: map[site]bool{}, isOptional: map[site]bool{}, isIrregular: map[column]bool{}, cursors: map[column]float64{},
-		isVarying: map[site]bool{}, needsRow: map[site]bool{},
+		isVarying: map[site]bool{}, needsRow: map[site]bool{}, isOfWorker: map[string]bool{},
 	}
 	for _, other := range others {
 		maps.Copy(b.isMasked, other.isMasked)
@@ -90,6 +91,7 @@ func Learn(runs [][]Change, others ...*Baseline) *Baseline {
 func (b *Baseline) addWrites(changes []Change) {
 	for _, c := range changes {
 		b.tables[c.Table] = true
+		b.isOfWorker[c.Table] = b.isOfWorker[c.Table] || c.IsLate
 		b.inserts[c.Table] = max(b.inserts[c.Table], countInserts(changes, c.Table))
 		for _, name := range c.written() {
 			at := column{c.Table, name}
@@ -146,19 +148,27 @@ func (b *Baseline) findMasks(runs [][]Change) {
 func (b *Baseline) findCursors(runs [][]Change) {
 	for _, c := range runs[0] {
 		for _, name := range c.updated() {
-			isCursorIn := func(run []Change) bool {
-				return slices.ContainsFunc(run, func(u Change) bool { return u.Table == c.Table && b.followsNewRow(u, name, run) })
-			}
-			// A balance is no cursor, although a new row of a ledger may repeat it.
-			if delta := c.delta(name); delta == 1 && !slices.ContainsFunc(runs, func(run []Change) bool { return !isCursorIn(run) }) {
-				b.cursors[column{c.Table, name}] = delta
+			for _, lead := range []float64{1, 0} {
+				lacksCursor := func(run []Change) bool {
+					return !slices.ContainsFunc(run, func(u Change) bool { return u.Table == c.Table && b.followsNewRow(u, name, lead, run) })
+				}
+				// A balance is no cursor, although a new row of a ledger may repeat it.
+				if c.delta(name) == 1 && !slices.ContainsFunc(runs, lacksCursor) {
+					b.cursors[column{c.Table, name}] = lead
+				}
 			}
 		}
 	}
 }
 
-// followsNewRow reports whether an update has set a number that a new row has too, or the one after it.
-func (b *Baseline) followsNewRow(update Change, name string, run []Change) bool {
+// movesCursor reports whether an update has moved a cursor to a new row of its run.
+func (b *Baseline) movesCursor(update Change, name string, run []Change) bool {
+	lead, isCursor := b.cursors[column{update.Table, name}]
+	return isCursor && b.followsNewRow(update, name, lead, run)
+}
+
+// followsNewRow reports whether an update has set a number that is ahead of one in a new row by some lead.
+func (b *Baseline) followsNewRow(update Change, name string, lead float64, run []Change) bool {
 	if update.delta(name) <= 0 {
 		return false
 	}
@@ -169,7 +179,7 @@ func (b *Baseline) followsNewRow(update Change, name string, run []Change) bool 
 				continue
 			}
 			if found := digits.FindAllString(cell.text, -1); len(found) > 0 {
-				if n, _ := strconv.ParseFloat(found[len(found)-1], 64); n == next || n == next-1 {
+				if n, _ := strconv.ParseFloat(found[len(found)-1], 64); n+lead == next {
 					return true
 				}
 			}
@@ -226,8 +236,8 @@ func (b *Baseline) factsOf(run []Change) (facts []fact) {
 		}
 		for _, name := range c.updated() {
 			f := fact{site: site{column{c.Table, name}, Update}, amount: c.delta(name)}
-			if usual, isCursor := b.cursors[f.column]; isCursor && b.followsNewRow(c, name, run) {
-				f.amount = usual
+			if b.movesCursor(c, name, run) {
+				f.amount = 1
 			}
 			if f.amount == 0 || b.isIrregular[f.column] {
 				f.amount = 0

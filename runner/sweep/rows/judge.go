@@ -17,6 +17,7 @@ const (
 	isReaction = "a reaction"
 	isCanceled = "canceled by the application"
 	isLog      = "a log"
+	isLock     = "a lock"
 	isUnshown  = "never shown"
 	isOnlyTime = "only a time"
 )
@@ -30,11 +31,15 @@ type Try struct {
 
 	// SawError is set if the client got an error. IsOwnRetry is set if it then tried again, although its description does not.
 	SawError, IsOwnRetry bool
+	// HasGivenUp is set if its last attempt has failed too.
+	HasGivenUp bool
 
 	// IsShown reports whether a step that only reads has used a table.
 	IsShown func(table string) bool
 	// Later has the movements of older rows since the try that no undisturbed run would have made.
 	Later []Difference
+	// Following returns the changes of each later run.
+	Following func() [][]Change
 }
 
 // Judge returns the differences of a try. Those without an excuse are damage.
@@ -129,23 +134,43 @@ func (j judge) hasCanceled() bool {
 
 // isNoDifference reports whether a correct application may have a difference even if each one is to fail.
 func (j judge) isNoDifference(d Difference, all []Difference) bool {
-	return j.countsWrites(d) || j.isCorrected(d) || isUpsert(d, all)
+	return j.countsWrites(d) || j.isCorrected(d) || j.hasCaughtUp(d) || isUpsert(d, all)
 }
 
 // countsWrites reports whether a number is a version, which grows by one with other changes, or counts the attempts of a worker.
+//
+// Suppose that two clients read 7 votes, and each stores 8 beside its own name. The second one changes the name without the number, which
+// never happens to a version. So that is a lost update.
 func (j judge) countsWrites(d Difference) (counts bool) {
+	othersOf := func(c Change) []string {
+		return slices.DeleteFunc(c.updated(), func(name string) bool { return name == d.Column || c.New[name].isTime })
+	}
 	for _, c := range j.Changes {
 		if c.Table != d.Table || !slices.Contains(c.updated(), d.Column) {
 			continue
 		}
 		isJob := c.IsLate && j.ownRows[rowID{c.Table, c.NewID}] && d.How != Lacks
-		hasOther := slices.ContainsFunc(c.updated(), func(name string) bool { return name != d.Column && !c.New[name].isTime })
-		if c.delta(d.Column) != 1 || !hasOther && !isJob {
+		others := othersOf(c)
+		isUncounted := func(u Change) bool {
+			return u.Table == c.Table && u.NewID == c.NewID && u.delta(d.Column) == 0 && slices.Equal(othersOf(u), others)
+		}
+		isVersion := len(others) > 0 && (d.How != Lacks || !slices.ContainsFunc(j.Changes, isUncounted))
+		if c.delta(d.Column) != 1 || !isVersion && !isJob {
 			return false
 		}
 		counts = true
 	}
 	return counts
+}
+
+// hasCaughtUp reports whether a later run has moved a cursor past the row of the try. A counter stays behind.
+func (j judge) hasCaughtUp(d Difference) bool {
+	_, isCursor := j.Usual.cursors[column{d.Table, d.Column}]
+	return isCursor && d.How == Lacks && slices.ContainsFunc(j.Following(), func(run []Change) bool {
+		return slices.ContainsFunc(run, func(c Change) bool {
+			return c.Table == d.Table && c.delta(d.Column) > 1 && j.Usual.movesCursor(c, d.Column, run)
+		})
+	})
 }
 
 // isCorrected reports whether later movements have made up for a number of an older row. One recount mends several tries at once.
@@ -176,7 +201,7 @@ func (j judge) excuse(d Difference) string {
 	at := column{d.Table, d.Column}
 	isNewRow := d.How == Extra && d.Action == Insert
 	switch {
-	case d.lacksTime && len(j.Usual.Compare(j.beforeHit())) > 1:
+	case d.lacksTime && j.HasGivenUp && len(j.Usual.Compare(j.beforeHit())) > 1:
 		return isOnlyTime
 	case isNewRow && j.Usual.inserts[d.Table] == 0, d.How == Extra && !j.Usual.tables[d.Table],
 		d.How == Extra && d.Action == Update && !j.Usual.isUpdated[at]:
@@ -185,6 +210,8 @@ func (j judge) excuse(d Difference) string {
 		return isReaction
 	case isNewRow && j.Usual.isLog(d.Table):
 		return isLog
+	case (isNewRow || d.How == Lacks && d.Action == Delete) && j.holdsLocks(d.Table):
+		return isLock
 	case isNewRow && j.IsOwnRetry && !j.IsShown(d.Table):
 		return isUnshown
 	}
@@ -194,6 +221,21 @@ func (j judge) excuse(d Difference) string {
 // beforeHit returns the changes of the earlier steps. If only a time is missing after those, it is the whole point, as in a soft deletion.
 func (j judge) beforeHit() []Change {
 	return slices.DeleteFunc(slices.Clone(j.Changes), func(c Change) bool { return c.IsLate || c.Step >= j.Step })
+}
+
+// holdsLocks reports whether an operation removes all its rows from a table before it responds, and whether they are not about that
+// operation. Such a row is left to expire. If it blocks the next operation instead, that one fails.
+func (j judge) holdsLocks(table string) bool {
+	isAboutTry := func(c Change) bool {
+		return c.Table == table && slices.ContainsFunc(c.written(), func(name string) bool {
+			isIDOfOther := func(other Change) bool {
+				return other.Table != table && other.Action() == Insert && other.NewID == c.New[name].raw
+			}
+			return strings.Contains(c.New[name].text, keyMark) || len(j.Usual.values[column{table, name}]) > 1 && slices.ContainsFunc(j.Changes, isIDOfOther)
+		})
+	}
+	keepsRows := slices.ContainsFunc(j.Usual.facts, func(f fact) bool { return f.table == table })
+	return j.Usual.inserts[table] > 0 && !keepsRows && !j.Usual.isOfWorker[table] && !slices.ContainsFunc(j.Changes, isAboutTry)
 }
 
 func (j judge) isMarked(table string) bool {

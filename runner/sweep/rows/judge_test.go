@@ -11,12 +11,13 @@ import (
 )
 
 // changesOf reads the changes of a run, one in each line: a table, the old row or -, an arrow, and the new row or -. A worker's line
-// begins with "late". KEY stands for the key of the run, and ID for its number.
+// begins with "late". KEY stands for the key of the run, ID for its number, and PREVIOUS for the one before.
 func changesOf(t *testing.T, text string, run int) (all []rows.Change) {
 	t.Helper()
 	stored := time.Date(2027, 1, 9, 12, 0, run, 0, time.UTC)
 	text = strings.NewReplacer(
-		"KEY", fmt.Sprint("chaos-c1.", run), "ID", fmt.Sprint(100+run), "NOW", stored.Format(time.DateTime), "'", `"`,
+		"KEY", fmt.Sprint("chaos-c1.", run), "ID", fmt.Sprint(100+run), "PREVIOUS", fmt.Sprint(99+run),
+		"NOW", stored.Format(time.DateTime), "'", `"`,
 	).Replace(text)
 	for line := range strings.Lines(text) {
 		var c rows.Change
@@ -41,25 +42,54 @@ func changesOf(t *testing.T, text string, run int) (all []rows.Change) {
 
 func TestJudge(t *testing.T) {
 	const (
-		order   = "orders - > {'id':ID,'key':'KEY','status':'new','total':80,'at':'NOW'}\n"
-		second  = "orders - > {'id':9ID,'key':'KEY','status':'new','total':80,'at':'NOW'}\n"
-		item    = "items - > {'id':ID,'order_id':ID,'count':2}\n"
-		stock   = "stock {'id':1,'left':ID9} > {'id':1,'left':ID7}\n"
-		audit   = "audit_log - > {'id':ID,'what':'ordered'}\n"
-		paid    = "late orders {'id':ID,'status':'new'} > {'id':ID,'status':'paid'}\n"
-		job     = "jobs - > {'id':ID,'key':'KEY','attempts':0}\n"
-		attempt = "late jobs {'id':ID,'attempts':0} > {'id':ID,'attempts':1}\n"
-		cancel  = "orders {'id':ID,'status':'new'} > {'id':ID,'status':'canceled'}\n"
+		order    = "orders - > {'id':ID,'key':'KEY','status':'new','total':80,'at':'NOW'}\n"
+		second   = "orders - > {'id':9ID,'key':'KEY','status':'new','total':80,'at':'NOW'}\n"
+		item     = "items - > {'id':ID,'order_id':ID,'count':2}\n"
+		stock    = "stock {'id':1,'left':ID9} > {'id':1,'left':ID7}\n"
+		audit    = "audit_log - > {'id':ID,'what':'ordered'}\n"
+		paid     = "late orders {'id':ID,'status':'new'} > {'id':ID,'status':'paid'}\n"
+		job      = "jobs - > {'id':ID,'key':'KEY','attempts':0}\n"
+		attempt  = "late jobs {'id':ID,'attempts':0} > {'id':ID,'attempts':1}\n"
+		lock     = "locks - > {'id':'tID','name':'shop','renewed':'NOW'}\n"
+		unlock   = "locks {'id':'tID'} > -\n"
+		hold     = "holds - > {'id':'tID','order_id':ID}\n"
+		vote     = "polls {'id':1,'votes':ID1,'last':'a'} > {'id':1,'votes':ID2,'last':'KEY'}\n"
+		nextVote = "polls {'id':1,'votes':ID2,'last':'KEY'} > {'id':1,'votes':ID3,'last':'KEY-b'}\n"
+		paidAt   = "orders {'id':ID} > {'id':ID,'paid_at':'NOW'}\n"
+		cursor   = "shops {'id':1,'last':PREVIOUS} > {'id':1,'last':ID}\n"
+		cancel   = "orders {'id':ID,'status':'new'} > {'id':ID,'status':'canceled'}\n"
 	)
 	for _, c := range []struct {
-		name, usual, got string
-		try              rows.Try
-		want             string
+		name, usual, got, next string
+		try                    rows.Try
+		want                   string
 	}{
 		{name: "the same rows with other ids and times", usual: order + item + stock, got: order + item + stock},
 		{name: "a missing row", usual: order + item, got: order, want: "lacks items"},
 		{name: "a second row", usual: order, got: order + second, want: "extra orders"},
 		{name: "a row that was not deleted", usual: order + job + "jobs {'id':ID} > -", got: order + job, want: "lacks jobs"},
+		{name: "a lock that was not released", usual: lock + order + unlock, got: lock + order},
+		{name: "a hold of the order that was not released", usual: order + hold + "holds {'id':'tID'} > -", got: order + hold, want: "lacks holds"},
+		{name: "a version that has counted one write less", usual: vote + nextVote, got: strings.Replace(vote, "KEY", "KEY-b", 1)},
+		{
+			name: "a lost update beside another column", usual: vote + nextVote,
+			got: vote + strings.Replace(nextVote, "ID3", "ID2", 1), want: "lacks polls.votes",
+		},
+		{name: "a missing time after a success", usual: order + item + paidAt, got: order + item, want: "lacks orders.paid_at"},
+		{name: "a missing time after an error", usual: order + item + paidAt, got: order + item, try: rows.Try{SawError: true, HasGivenUp: true}},
+		{name: "a cursor that has skipped an id", usual: order + cursor, got: order + strings.Replace(cursor, "PREVIOUS", "105", 1)},
+		{
+			name: "a counter that equals the ids, and has counted twice", usual: order + cursor,
+			got: order + strings.Replace(cursor, ":ID", ":108", 1), want: "extra shops.last",
+		},
+		{
+			name: "a cursor that catches up", usual: order + cursor, got: order,
+			next: order + strings.Replace(cursor, "PREVIOUS", "106", 1),
+		},
+		{
+			name: "a counter that stays behind", usual: order + cursor, got: order,
+			next: order + "shops {'id':1,'last':106} > {'id':1,'last':107}", want: "lacks shops.last",
+		},
 		{name: "a higher total", usual: order, got: strings.Replace(order, "80", "100", 1), want: "wrong orders.total"},
 		{name: "a number that has moved twice", usual: stock, got: "stock {'id':1,'left':9} > {'id':1,'left':5}", want: "extra stock.left"},
 		{
@@ -97,6 +127,7 @@ func TestJudge(t *testing.T) {
 			c.try.Usual, c.try.UntilHit = usual, usual
 			c.try.Changes = changesOf(t, c.got, 7)
 			c.try.IsShown = func(string) bool { return false }
+			c.try.Following = func() [][]rows.Change { return [][]rows.Change{changesOf(t, c.next, 8)} }
 			var got []string
 			for _, d := range rows.Damage(rows.Judge(c.try)) {
 				got = append(got, fmt.Sprint(d.How, " ", d.Place))
