@@ -58,11 +58,11 @@ func TestResumedSweepHasNumbersForItsFailedTries(t *testing.T) {
 	p.Parallel = 2
 	p.Nodes = 2
 	p.Service.Roles = history.Roles{{Name: "web", Count: 1, Serves: true}, {Name: "db", Count: 1, HoldsData: true}}
-	offer, err := schedule.Parse(p.Registry.Faults, "drop_acks")
-	if err != nil {
-		t.Fatal(err)
+	for _, k := range p.Registry.Faults {
+		for _, tactic := range k.Tactics {
+			p.Search.Tactics = append(p.Search.Tactics, search.TacticOffers(k, tactic)...)
+		}
 	}
-	p.Schedules = append(p.Schedules, offer)
 	s := newSource(p, nil, &timeLimit{deadline: time.Now().Add(p.For)})
 	for _, number := range []int{2, 4} {
 		s.add(&metrics.Record{Cycle: number, Verdict: metrics.Fail, Sweep: &history.Sweep{TryOf: 1}})

@@ -25,11 +25,13 @@ func (s *stage) awaitsWitnesses(ctx context.Context, t *try, differences []rows.
 	v := &t.verdict
 	if v.witnesses == nil {
 		k := s.kindOf(t, differences)
-		if k.isWitnessed && s.order != nil {
+		if k.isWitnessed && s.order != nil && s.ledger.latest != t.run { // Only a later run can show that a cursor catches up.
 			return false
 		}
+		if !k.isWitnessed {
+			s.Suspect(s.effectOf(t, differences))
+		}
 		k.isWitnessed = true
-		s.Suspect(s.effectOf(t, differences))
 		v.witnesses = map[*subject][]*run{}
 		for _, o := range s.worthWitnesses(ctx, t) {
 			v.witnesses[o] = s.sendWitnesses(ctx, o)
