@@ -19,12 +19,14 @@ func TestACycleThatIsCutOffIsNoSilentPass(t *testing.T) {
 		usualMS, lastMS float64
 		failure         string
 		liveness        *metrics.Liveness
+		sweep           *history.Sweep
 		want            metrics.Verdict
 	}{
 		"it has just had a fault":     {usualMS: 1000, lastMS: 3000, want: metrics.Pass},
 		"all cycles are slow":         {usualMS: 50_000, lastMS: 40_000, want: metrics.Pass},
 		"the service is stuck":        {usualMS: 1000, lastMS: 40_000, want: metrics.Inconclusive},
 		"a failure lacks its control": {failure: "A node crashes", want: metrics.Inconclusive},
+		"it is the sweep":             {sweep: &history.Sweep{}, want: metrics.Inconclusive},
 		"a refusal lacks its control": {liveness: refusal, want: metrics.Inconclusive},
 	} {
 		p, _ := planOf(t, Course{Cycles: MaxCycles, For: 2500 * time.Millisecond, Search: &search.Settings{}})
@@ -38,6 +40,7 @@ func TestACycleThatIsCutOffIsNoSilentPass(t *testing.T) {
 				r.DurationMS = test.lastMS
 				r.UnconfirmedFailure = test.failure
 				r.Liveness = test.liveness
+				r.Sweep = test.sweep
 			}
 		}}})
 		said := strings.Join(append(s.Reasons, s.Notes...), "; ")
