@@ -69,6 +69,8 @@ type searchCounter struct {
 	tested      int // cycles that are not idle
 	targets     targetCounter
 	survey      *profile.Survey
+	// hasRequests is set if the survey or the sweep has seen a request that a fault can hit. Either may have had no time to begin.
+	hasRequests bool
 	kinds       map[string]KindCount
 	first       map[string]time.Time // by behaviour: the start of its first cycle
 }
@@ -89,6 +91,7 @@ func (c *searchCounter) add(r Record) {
 	if r.Profile != nil {
 		c.survey = cmp.Or(c.survey, r.Profile.Survey)
 	}
+	c.hasRequests = c.hasRequests || c.survey != nil && c.survey.SweepMS > 0 || r.Sweep != nil && r.Sweep.Left > 0
 	for _, w := range r.FaultWindows {
 		c.addWindow(w)
 	}
@@ -149,7 +152,7 @@ func (c *searchCounter) summarize(s *Summary, facts CampaignInfo) {
 			s.Search.Files = append(s.Search.Files, operation)
 		}
 	}
-	applySurvey(s, c.survey, facts.EndedAt.Sub(facts.StartedAt))
+	c.applySurvey(s, facts.EndedAt.Sub(facts.StartedAt))
 	if c.tested == 0 && s.Verdict == Pass {
 		s.Verdict, s.Reasons = Inconclusive, append(s.Reasons, "no generated fault had an effect")
 	}

@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -10,15 +11,13 @@ import (
 )
 
 // applySurvey adds what follows from the survey with which a search has opened, if it has one.
-func applySurvey(s *Summary, survey *profile.Survey, took time.Duration) {
-	if survey == nil {
-		return
-	}
+func (c *searchCounter) applySurvey(s *Summary, took time.Duration) {
+	survey := cmp.Or(c.survey, &profile.Survey{})
 	if note := survey.DescribeFit(); note != "" {
 		s.AddNote("", note)
 	}
 	targets := s.Search.Targets
-	if survey.SweepMS == 0 || targets == nil || targets.RequestsTried > 0 || s.Verdict == Fail {
+	if !c.hasRequests || targets == nil || targets.RequestsTried > 0 || s.Verdict == Fail {
 		return
 	}
 	const margin, step = 2, 5 * time.Second // the next start may be slower

@@ -35,6 +35,17 @@ func TestSearchThatHitNoRequestIsInconclusive(t *testing.T) {
 	}
 }
 
+func TestSweepWithoutASurveySaysHowLongItNeeds(t *testing.T) {
+	var b metrics.SummaryBuilder
+	b.Add(metrics.Record{
+		Cycle: 1, Fault: "none", Generated: true, Verdict: metrics.Inconclusive, Sweep: &history.Sweep{Left: 1},
+		Targets: profile.Targets{Seen: []string{profile.RequestPrefix + "web → db: COMMIT: drop_acks"}},
+	})
+	if s := b.Summary(metrics.CampaignInfo{Planned: 1}); !strings.Contains(strings.Join(s.Reasons, "\n"), "the search needs --for") {
+		t.Errorf("the reasons are %q", s.Reasons)
+	}
+}
+
 func TestUntriedLongFaultsAreNamed(t *testing.T) {
 	targets := &metrics.TargetSummary{Untried: []string{profile.Silence, profile.HangPrefix + "db: pause", "db: kill", profile.RacePrefix + "a", profile.RacePrefix + "b"}}
 	if got := targets.DescribeUntried(); got != "a longer search tries a silent connection, a hang of db, more races" {

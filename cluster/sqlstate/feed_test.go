@@ -48,7 +48,7 @@ func TestFeedHasEachCommittedChangeOnce(t *testing.T) {
 func TestFeedLetsTheApplicationCopyADatabase(t *testing.T) {
 	t.Parallel()
 	server := startServer(t, PostgreSQL)
-	if err := withSession(t.Context(), server, "app", func(s session) error { return s.exec(t.Context(), "CREATE TABLE t "+keyed) }); err != nil {
+	if err := withSession(t.Context(), server, "app", func(s session) error { return s.exec(t.Context(), "CREATE TABLE public.t "+keyed) }); err != nil {
 		t.Fatal(err)
 	}
 	feed, err := OpenFeed(t.Context(), []Server{server}, nil)
