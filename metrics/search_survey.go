@@ -10,7 +10,7 @@ import (
 	"chaosctl/metrics/profile"
 )
 
-// applySurvey adds what follows from the survey with which a search has opened, if it has one.
+// applySurvey notes the fitted settings, and asks for more time if no request between roles has had a fault.
 func (c *searchCounter) applySurvey(s *Summary, took time.Duration) {
 	survey := cmp.Or(c.survey, &profile.Survey{})
 	if note := survey.DescribeFit(); note != "" {

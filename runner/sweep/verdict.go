@@ -250,15 +250,13 @@ func (s *stage) conclude(ctx context.Context, t *try, p Problem) {
 		k.guilty = append(k.guilty, t.plan.Aim())
 		original.verdict.repeats = mostRepeats
 	}
-	s.clearLast()
-	s.Clear(t.window, false)
 	if s.Report(ctx, p) {
 		s.hasDamage = true
 		s.Clear(t.window, true)
 		return
 	}
 	s.result.HasEnded = true
-	for _, other := range s.tries { // One with a listed difference would share the blame.
+	for _, other := range s.tries { // Only this try stays a suspect, even if others have listed differences.
 		s.Clear(other.window, other.window != t.window)
 	}
 }

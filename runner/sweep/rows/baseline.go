@@ -56,7 +56,7 @@ type Baseline struct {
 	isOptional map[site]bool
 	// An irregular column moves by different amounts.
 	isIrregular map[column]bool
-	// A cursor follows the number of a new row, so it skips those that a rollback has used up. It has that number, or is ahead by one.
+	// A cursor follows the number of a new row, so it skips those that a rollback has used up. The value is its lead, 0 or 1.
 	cursors map[column]float64
 	// A varying site is not compared. If each run has a row there, a try needs at least one.
 	isVarying map[site]bool
