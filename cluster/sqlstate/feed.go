@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"chaosctl/cluster/feed"
 )
 
 // feedName is the schema or database of a Feed. It also begins the names of its triggers.
@@ -16,23 +18,10 @@ const feedName = logPrefix + "_rows"
 // installTimeout bounds the creation of all triggers of one database, or their removal.
 const installTimeout = time.Minute
 
-// RowChange is a committed change of one row. It has values, so it must not be stored.
-type RowChange struct {
-	// Table is named as in a Sample.
-	Table string
-	// Key has the columns of the primary key.
-	Key []string
-	// Old and New are JSON objects. Old is nil for an insert, and New for a deletion.
-	Old, New []byte
-	// Client is the host from which the change has come, as the server sees it.
-	Client string
-	// Transaction is equal for the changes of one transaction. In MySQL, it is that for a whole connection.
-	Transaction string
-}
-
 // Feed reads each change of some servers once. A trigger on each table copies the changed rows to a log, so a reading costs as much as
 // the changes, whatever the size and the number of the tables. The entries belong to the application's transaction, and a rollback
-// removes them. Logical decoding and the binary log would need no triggers, but a restart with other settings.
+// removes them. Logical decoding and the binary log would need no triggers, but a restart with other settings. MySQL shows no transactions, so a
+// connection stands for one.
 type Feed struct {
 	databases []*fedDatabase
 	tables    []fedTable // The log names a table by its position here.
@@ -172,14 +161,14 @@ func (t *Table) leaveOut(object Object, name string, except []string) (isWhole b
 }
 
 // Take returns the changes that were committed since the last call. It connects again once, because a server may end an idle session.
-func (f *Feed) Take(ctx context.Context) (changes []RowChange, err error) {
+func (f *Feed) Take(ctx context.Context) (changes []feed.Change, err error) {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	add := func(fields [][]byte) {
 		number, err := strconv.Atoi(string(fields[0]))
 		if err == nil && number < len(f.tables) {
 			t := f.tables[number]
-			changes = append(changes, RowChange{
+			changes = append(changes, feed.Change{
 				Table: t.name, Key: t.key, Old: slices.Clone(fields[1]), New: slices.Clone(fields[2]),
 				Client: string(fields[3]), Transaction: t.object.Database + " " + string(fields[4]),
 			})
