@@ -101,8 +101,16 @@ func (v *View) coverAll(p Plan) (uncovered []string, _ error) {
 	for i := 0; i < len(pending); i++ {
 		s := pending[i]
 		isHidden := v.Discards(s.path)
-		if v.coverNow(s, slices.Concat(p.Needed, p.Wanted)) == nil {
+		needed := slices.Concat(p.Needed, p.Wanted)
+		if v.coverNow(&tree{root: s.path, lower: s.file}, needed) == nil {
 			continue
+		}
+		if v.hasMountsBelow(s.path) { // the kernel lets only root hide them
+			below := slices.DeleteFunc(FoldersIn(s.path), func(path string) bool { return v.isMount(path) || p.shares(path) })
+			pending = slices.Insert(pending, i+1, openAll(below)...)
+			if slices.Contains(p.Needed, s.path) && v.coverNow(&tree{root: s.path, lower: s.file, isReplica: true}, needed) == nil {
+				continue
+			}
 		}
 		if isHidden {
 			if err := s.bind(); err != nil {
@@ -111,22 +119,27 @@ func (v *View) coverAll(p Plan) (uncovered []string, _ error) {
 			}
 			v.trees = slices.Insert(v.trees, 0, &tree{root: s.path}) // it has no upper layer
 		}
-		if v.isMount(s.path) {
+		if isHidden || v.isMount(s.path) {
 			uncovered = append(uncovered, s.path)
-		}
-		if v.hasMountsBelow(s.path) { // the kernel lets only root hide them
-			below := slices.DeleteFunc(FoldersIn(s.path), func(path string) bool { return v.isMount(path) || p.shares(path) })
-			pending = slices.Insert(pending, i+1, openAll(below)...)
 		}
 		s.file.Close()
 	}
 	return uncovered, nil
 }
 
-// coverNow mounts a tree, which then owns the file of the source. It precedes the trees above it, so that treeOf finds the innermost.
-func (v *View) coverNow(s source, needed []string) error {
-	t := &tree{root: s.path, lower: s.file}
+// coverNow mounts a tree, which then owns its lower file. It precedes the trees above it, so that treeOf finds the innermost.
+func (v *View) coverNow(t *tree, needed []string) error {
 	v.trees = slices.Insert(v.trees, 0, t)
+	if t.isReplica {
+		entries, _ := os.ReadDir(t.root) // what cannot be listed is hidden
+		for _, entry := range entries {
+			if path := filepath.Join(t.root, entry.Name()); entry.IsDir() {
+				v.seedFolders(path)
+			} else {
+				v.addSeed(path, entryOnly)
+			}
+		}
+	}
 	for _, path := range needed {
 		if contains(t.root, path) {
 			v.seedFolders(path)

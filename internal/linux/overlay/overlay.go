@@ -40,6 +40,8 @@ type tree struct {
 	root  string
 	lower *os.File // leads below the mount
 	upper string   // empty until it is mounted
+	// A replica has copies of the top files and folders in place of a lower layer. An ordinary user can mount it above other mounts.
+	isReplica bool
 }
 
 // New returns a view that covers nothing yet. It keeps its layers at an empty folder.
@@ -199,8 +201,15 @@ func (v *View) mount(t *tree, dir string) (err error) {
 	if err := errors.Join(os.MkdirAll(dir+"/work", 0o700), v.plant(t)); err != nil {
 		return err
 	}
+	lower := pathOf(t.lower)
+	if t.isReplica {
+		lower = dir + "/empty"
+		if err := os.Mkdir(lower, 0o700); err != nil {
+			return err
+		}
+	}
 	// With xino, all files have the device of their folder. With volatile, an unmount does not sync a disk.
-	options := fmt.Sprintf("lowerdir=%s,upperdir=%s,workdir=%s/work,userxattr,xino=on,volatile", pathOf(t.lower), t.upper, dir)
+	options := fmt.Sprintf("lowerdir=%s,upperdir=%s,workdir=%s/work,userxattr,xino=on,volatile", lower, t.upper, dir)
 	return unix.Mount("overlay", t.root, "overlay", uintptr(host.Flags&unix.ST_NOEXEC), options)
 }
 

@@ -16,6 +16,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"golang.org/x/sys/unix"
+
 	"chaosctl/test/support/needs"
 )
 
@@ -235,6 +237,31 @@ func TestCopyHasTheUsersFoldersBelowThoseOfRoot(t *testing.T) {
 	c.campaign(0, "--fault none --cycles 1 --set orders="+orders)
 	if left, _ := os.ReadDir(orders); len(left) > 0 {
 		t.Errorf("the host has the orders %v", left)
+	}
+}
+
+// WSL and AppImages mount something there, which keeps an ordinary user from covering /tmp with one overlay.
+func TestCopyWorksBesideAMountInTmp(t *testing.T) {
+	t.Parallel()
+	needRoot(t)
+	c := newCheckout(t, nobody)
+	parent, err := os.MkdirTemp("/tmp", "chaosctl-e2e-")
+	point := filepath.Join(parent, "mounted")
+	if err := errors.Join(err, os.Chmod(parent, 0o777), os.Mkdir(point, 0o755)); err != nil {
+		t.Fatal(err)
+	}
+	defer os.RemoveAll(parent)
+	if err := unix.Mount("tmpfs", point, "tmpfs", 0, ""); err != nil {
+		t.Fatal(err)
+	}
+	defer unix.Unmount(point, unix.MNT_DETACH)
+	c.edit("app.yaml", "echo init", "touch "+parent+"/beside "+point+"/within; echo init")
+	c.before = c.files()
+	c.campaign(0, "--fault none --cycles 1")
+	c.wantUnchanged()
+	beside, _ := os.ReadDir(parent)
+	if within, _ := os.ReadDir(point); len(beside) != 1 || len(within) != 0 {
+		t.Errorf("the host has %v and %v", beside, within)
 	}
 }
 
