@@ -172,6 +172,7 @@ func (s *session) Facts() cluster.Facts {
 		LacksDelete:   lacks(r.delete, "delete"),
 		LacksSwap:     lacks(r.swap, "swap"),
 		HasOnlyQueues: s.hasQueues && lacks(r.write, "put"),
+		HasOperations: len(r.operations) > 0,
 		HasLedger:     s.ledger.isUsed,
 		Tmp:           s.topology.tmp,
 		StopGrace:     s.topology.stopGraces(),

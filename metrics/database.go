@@ -31,6 +31,7 @@ type DatabaseComparison struct {
 	Unlearned    []string             `json:"unlearned,omitempty"` // as in history.Database
 	Problem      string               `json:"problem,omitempty"`   // why it could not be compared
 	Except       []string             `json:"except,omitempty"`    // as in history.Database
+	Unread       []string             `json:"unread,omitempty"`    // as in history.Database
 	// Uncompared has the tables that could not be compared, although a fault has hit a write to them.
 	Uncompared []string `json:"uncompared,omitempty"`
 
@@ -194,7 +195,7 @@ func databaseComparisonOf(h *history.History, cycle int) *DatabaseComparison {
 	}
 	c := &DatabaseComparison{
 		IsGuaranteed: d.IsGuaranteed, Compared: d.Compared, Differences: []DatabaseDifference{}, LeftOut: d.LeftOut, Unlearned: d.Unlearned, Problem: d.Problem,
-		Except: d.Except, Uncompared: uncomparedWrites(h), HasRepaired: d.HasRepaired,
+		Except: d.Except, Unread: d.Unread, Uncompared: uncomparedWrites(h), HasRepaired: d.HasRepaired,
 	}
 	for _, e := range d.Unproven {
 		difference := NewDatabaseDifference(h, e)
@@ -225,6 +226,7 @@ func (c *databaseCounter) add(r Record) {
 	c.sum.Compared += d.Compared
 	c.sum.Problem = max(c.sum.Problem, d.Problem)
 	c.sum.Unlearned = withNew(c.sum.Unlearned, d.Unlearned...)
+	c.sum.Unread = withNew(c.sum.Unread, d.Unread...)
 	c.sum.Except = withNew(c.sum.Except, d.Except...)
 	c.sum.Uncompared = withNew(c.sum.Uncompared, d.Uncompared...)
 	c.sum.Unproven = append(c.sum.Unproven, d.Unproven...)
@@ -244,6 +246,7 @@ func (c *databaseCounter) summarize(s *Summary) {
 	sum.Differences = []DatabaseDifference{}
 	sum.Uncompared = slices.Sorted(slices.Values(sum.Uncompared))
 	sum.Unproven = slices.SortedFunc(slices.Values(sum.Unproven), func(a, b DatabaseDifference) int { return a.Cycle - b.Cycle })
+	sum.Unread = slices.Sorted(slices.Values(sum.Unread))
 	sum.Unlearned = slices.Sorted(slices.Values(sum.Unlearned))
 	sum.LeftOut = slices.SortedFunc(slices.Values(sum.LeftOut), func(a, b history.LeftOut) int {
 		return cmp.Or(cmp.Compare(a.String(), b.String()), cmp.Compare(a.Operation, b.Operation))
@@ -282,8 +285,8 @@ func (c *databaseCounter) summarize(s *Summary) {
 		s.Reasons = append(s.Reasons, "all_or_nothing was not tested: "+cmp.Or(sum.Problem, "no fault at a request was compared; give the search more time with --for"))
 	case len(sum.Uncompared) > 0:
 		s.Verdict = Inconclusive
-		s.Reasons = append(s.Reasons, fmt.Sprintf("a fault has hit a write to %s, which could not be compared: %s; to accept that: %s",
-			strings.Join(sum.Uncompared, ", "), cmp.Or(sum.Problem, "too large"), sum.exceptLine(sum.Uncompared)))
+		s.Reasons = append(s.Reasons, fmt.Sprintf("a fault has hit a write to %s, which could not be compared: %s",
+			strings.Join(sum.Uncompared, ", "), cmp.Or(sum.Problem, "too large")))
 	}
 }
 
@@ -330,6 +333,7 @@ func (c *DatabaseComparison) DescribeCoverage() (compared string, leftOut []stri
 			leftOut = append(leftOut, title+strings.Join(names, ", "))
 		}
 	}
+	add("the data of ", c.Unread)
 	add("tables whose undisturbed changes vary: ", varying)
 	add("tables too large to compare: ", large)
 	add("the changes of operations that were mostly declined: ", c.Unlearned)

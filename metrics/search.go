@@ -68,6 +68,7 @@ type searchCounter struct {
 	clusters    int
 	tested      int // cycles that are not idle
 	targets     targetCounter
+	evidence    evidenceCounter
 	survey      *profile.Survey
 	// hasRequests is set if the survey or the sweep has seen a request that a fault can hit. Either may have had no time to begin.
 	hasRequests bool
@@ -88,6 +89,7 @@ func (c *searchCounter) add(r Record) {
 	c.clusters += countIf(len(r.PrecededBy) == 0 && (r.Sweep == nil || r.Sweep.TryOf == 0))
 	c.tested += countIf(!r.isIdle() && !r.Control)
 	c.targets.add(r)
+	c.evidence.add(r.Sweep)
 	if r.Profile != nil {
 		c.survey = cmp.Or(c.survey, r.Profile.Survey)
 	}

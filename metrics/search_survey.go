@@ -18,10 +18,11 @@ func (c *searchCounter) applySurvey(s *Summary, took time.Duration) {
 	}
 	targets := s.Search.Targets
 	if !c.hasRequests || targets == nil || targets.RequestsTried > 0 || s.Verdict == Fail {
+		c.evidence.apply(s, took)
 		return
 	}
-	const margin, step = 2, 5 * time.Second // the next start may be slower
-	needed := (margin*max(took, time.Duration(survey.SweepMS)*time.Millisecond) + step).Truncate(step)
+	const margin = 2 // the next start may be slower
+	needed := roundUpLimit(margin * max(took, time.Duration(survey.SweepMS)*time.Millisecond))
 	s.Verdict = Merge(s.Verdict, Inconclusive)
 	s.Reasons = append(s.Reasons, fmt.Sprintf("no finished cycle has hit a request between roles: the search needs --for %v or more", needed))
 }

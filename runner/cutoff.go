@@ -87,7 +87,7 @@ func (c *cutoff) explain(r metrics.Record) (reason string, isSuspect bool) {
 	if len(r.FaultWindows) == 0 {
 		return "before its first fault", false
 	}
-	if r.Sweep != nil { // Its open suspects are lost with its record.
+	if r.Sweep != nil && !r.Sweep.IsExtra { // Its open suspects are lost with its record.
 		return "before the sweep had its verdict", true
 	}
 	var lastFault time.Duration

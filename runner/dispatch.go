@@ -144,7 +144,7 @@ func (r *run) launchNext(ctx context.Context, s source) bool {
 	if t == nil {
 		return false
 	}
-	if t.Sweep != nil {
+	if t.Sweep != nil && !t.Sweep.IsExtra {
 		r.room.beginSweep()
 	}
 	t.Index = r.launched

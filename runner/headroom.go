@@ -64,7 +64,7 @@ func (h *headroom) observe(d delivery, running int) {
 		}
 	}
 	h.hasFailed = h.hasFailed || d.Record != nil && isNewFailure(*d.Record)
-	if d.from != nil && d.from.Sweep != nil {
+	if d.from != nil && d.from.Sweep != nil && !d.from.Sweep.IsExtra {
 		h.isSweepMinor = h.isSweepMinor || d.IsMinor
 		h.isSweepStarting = h.isSweepStarting && (d.Type != event.StageStarted || d.Stage == "start")
 		h.isSweeping = !d.hasEnded

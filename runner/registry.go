@@ -11,6 +11,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
+	"chaosctl/faults/commit"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/input/reserved"
 	"chaosctl/internal/stdlib/each"
@@ -50,9 +51,17 @@ func (r Registry) FaultsFor(service system.Kind) []fault.Kind {
 			kinds = append(kinds, action.Kind(a))
 		}
 	}
-	hasRaceName := slices.ContainsFunc(kinds, func(k fault.Kind) bool { return k.Spec.Name == race.Name })
-	if (len(service.Operations) > 0 || service.HasSweptDrivers) && service.Roles.AreDifferent() && !hasRaceName {
-		kinds = append(kinds, race.Kind())
+	var own []fault.Kind
+	if len(service.Operations) > 0 {
+		own = commit.Kinds()
+	}
+	if len(service.Operations) > 0 || service.HasSweptDrivers && service.Roles.AreDifferent() {
+		own = append(own, race.Kind(service.Roles.AreDifferent()))
+	}
+	for _, k := range own {
+		if !slices.ContainsFunc(kinds, func(other fault.Kind) bool { return other.Spec.Name == k.Spec.Name }) {
+			kinds = append(kinds, k)
+		}
 	}
 	return fault.WithPorts(fault.WithRoles(kinds, service.Roles), service.NamedPorts)
 }

@@ -11,11 +11,25 @@ type Change struct {
 	Key []string
 	// Old and New are JSON objects. Old is nil for an insert, and New for a deletion.
 	Old, New []byte
-	// Client is the host from which the change has come, if the store tells.
-	Client string
+	Class    Class
+	// Client is the host from which the change has come, and Role the role of its node. A store tells at most one of them.
+	Client, Role string
 	// Transaction is equal for the changes that were made together. It is empty if the store does not tell.
 	Transaction string
 }
+
+// Class says how a row can be taken back.
+type Class int
+
+// The classes.
+const (
+	// Stored rows belong to the application, which may cancel them with a mark.
+	Stored Class = iota
+	// An Object is at a provider, and stays until a call takes it back.
+	Object
+	// A Message cannot be taken back. A sender that has lost its confirmation must choose between a second one and none.
+	Message
+)
 
 // Source follows one store. One goroutine uses it.
 type Source interface {

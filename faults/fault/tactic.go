@@ -54,6 +54,9 @@ const (
 // kind with only such tactics nowhere else.
 const OnFallibleRequest TargetType = "fallible-request"
 
+// OnCommit is each commit of SQLite: request, nth, wait, for or down. The search uses a kind with only such tactics nowhere else.
+const OnCommit TargetType = "commit"
+
 // OnPair is each pair of steps that may race. The search uses a kind with only such tactics nowhere else.
 const OnPair TargetType = "pair"
 
@@ -76,7 +79,7 @@ const (
 func targetTypes() []TargetType {
 	return []TargetType{
 		OnStep, OnUnsyncedSend, OnFunction, OnLink, OnHTTPLink, OnTimeout,
-		OnRequest, OnHTTPRequest, OnSlowRequest, OnCaller, OnFallibleRequest, OnPair,
+		OnRequest, OnHTTPRequest, OnSlowRequest, OnCaller, OnFallibleRequest, OnCommit, OnPair,
 		OnRole, OnDisk, OnLease, OnRestart, OnSync, OnAbsence, OnRejoin, OnStall,
 	}
 }

@@ -36,6 +36,9 @@ func allOrNothing(x *Cycle) metrics.Finding {
 		f.Signature = metrics.SignatureOfEffect(e)
 		return f
 	}
+	if len(d.Unread) > 0 || d.Problem != "" {
+		return NotTested("not all data could be read")
+	}
 	if d.Compared == 0 {
 		return NotTested("no round has been compared")
 	}

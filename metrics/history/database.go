@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Database compares what operations have left in an SQL database under a fault with what undisturbed ones leave. It has the names of
+// Database compares what operations have left in the state of an application under a fault with what undisturbed ones leave. It has the names of
 // tables and columns, and no values.
 type Database struct {
 	// IsGuaranteed is set if each difference fails the cycle, as with all_or_nothing in a description.
@@ -20,6 +20,8 @@ type Database struct {
 	LeftOut  []LeftOut `json:"left_out,omitempty"`
 	// Unlearned has the operations that were not acknowledged often enough to learn their changes.
 	Unlearned []string `json:"unlearned,omitempty"`
+	// Unread has the roles with data that operations have written to, and that no source follows.
+	Unread []string `json:"unread,omitempty"`
 	// Unproven lists the damage that the service could still have repaired when the search ended.
 	Unproven []Effect `json:"unproven,omitempty"`
 	// HasRepaired is set if the service has repaired some damage within the recovery limit.
@@ -184,6 +186,16 @@ func (e Effect) Places(states ...PartState) (places []Place) {
 type Sweep struct {
 	// Left counts the rounds that it has planned and not run.
 	Left int `json:"left"`
+	// Untested has the commits, writes and calls that have had no fault, in this cycle or an earlier one, and the steps without a race.
+	Untested []string `json:"untested,omitempty"`
+	// RestMS estimates the time for those.
+	RestMS int64 `json:"rest_ms,omitempty"`
+	// IdleWorkers has the roles of workers that have changed nothing.
+	IdleWorkers []string `json:"idle_workers,omitempty"`
+	// Unread has those of Database.Unread that no invariant may cover.
+	Unread []string `json:"unread,omitempty"`
+	// IsExtra is set if it has run beside the main sweep, with only some of the rounds.
+	IsExtra bool `json:"extra,omitempty"`
 	// TryOf is set if the history has only one failed try. It is the number of the cycle that has run it among many others.
 	TryOf int `json:"try_of,omitempty"`
 }

@@ -1,6 +1,9 @@
 package history
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // Request is a request between two nodes, as the proxy has seen it. Its name has no values.
 type Request struct {
@@ -26,7 +29,16 @@ type Request struct {
 	IsAwaited bool `json:"awaited,omitempty"`
 }
 
+// SQLite stands for the server of a request that leads from a node to itself.
+const SQLite = "SQLite"
+
+// OnlyRole stands for the caller of such a request in a cluster without roles.
+const OnlyRole = "node"
+
 // RequestName returns the name of a request between two nodes with their roles, as in "api → db: BEGIN".
 func RequestName(roles Roles, from, to int, name string) string {
+	if from == to {
+		return cmp.Or(roles.Of(from).Name, OnlyRole) + " → " + SQLite + ": " + name
+	}
 	return roles.Of(from).Name + " → " + roles.Of(to).Name + ": " + name
 }

@@ -84,13 +84,6 @@ func (l *Load) SendOne(ctx context.Context, name string) history.Operation {
 	return l.send(load.WithClient(ctx, client), r)
 }
 
-// SendLike is SendOne for a new operation with the random values of an earlier one.
-func (l *Load) SendLike(ctx context.Context, earlier history.Operation) history.Operation {
-	client, r := l.beginExtra(func(c load.Call) load.Request { return l.config.Workload.BeginAgain(earlier, c, false) })
-	defer l.releaseClient(client)
-	return l.send(load.WithClient(ctx, client), r)
-}
-
 // SendTogether lets some further clients send one change each at the same time, beyond the planned operations. That is the operation with
 // a name, if Workload.Operations has it. It returns the longest latency, and the changes that got no decision of the service.
 func (l *Load) SendTogether(ctx context.Context, clients int, name string) (longest time.Duration, unserved []history.Operation) {

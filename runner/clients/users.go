@@ -42,7 +42,7 @@ func (b *Bursts) SendAs(ctx context.Context, client int, name string, cue *load.
 
 // Retry lets the client of a failed operation continue it.
 func (l *Load) Retry(ctx context.Context, failed history.Operation) history.Operation {
-	return l.sendExtra(ctx, failed.Process, func(c load.Call) load.Request { return l.config.Workload.BeginAgain(failed, c, true) })
+	return l.sendExtra(ctx, failed.Process, func(load.Call) load.Request { return l.config.Workload.BeginRetry(failed) })
 }
 
 func (l *Load) sendExtra(ctx context.Context, client int, next func(load.Call) load.Request) history.Operation {

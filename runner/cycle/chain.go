@@ -78,7 +78,7 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 		}
 		followsSolo := at.skipsRecovery && c.lastSolo != ""
 		isServing := c.beginRound(ctx, bursts, at.next, earlierWindows)
-		isDamaged := followsSolo && isServing && (!c.isUndamaged(ctx, bursts) || !c.providers.check(ctx))
+		isDamaged := followsSolo && isServing && !c.isUndamaged(ctx, bursts)
 		if at.skipsRecovery && !isServing { // another restart could end the outage before the liveness check has proven it
 			return c.afterOutage(at), nil
 		}

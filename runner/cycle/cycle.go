@@ -78,7 +78,7 @@ func newCycle(p *plan, d *deployment, past *pastCycles) *cycle {
 		scope: s, logs: c.logs, attached: c.attached, duty: duty, liveness: c.liveness, cleanup: c.cleanup,
 		guard: c.guard, prepared: d.faults, operator: diskOperator{scope: s},
 	}
-	c.providers = &providerObserver{scope: s, load: c.load, audit: c.audit, requests: c.requests, liveness: c.liveness}
+	c.providers = &providerObserver{scope: s, load: c.load, audit: c.audit, requests: c.requests}
 	survey := &surveyor{plan: p, rec: rec, load: c.load, work: c.work, profile: c.profile}
 	c.restarter = &restarter{scope: s, observer: c.observer, cleanup: c.cleanup, past: past}
 	c.chain = &chain{

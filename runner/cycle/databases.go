@@ -29,8 +29,8 @@ func (s scope) dialed(servers []sqlstate.Server) []sqlstate.Server {
 	return servers
 }
 
-// workers returns the nodes that may do work after a response.
-func (s scope) workers(databases []sqlstate.Server) (nodes []int) {
+// workerNodes returns the nodes that may do work after a response.
+func (s scope) workerNodes(databases []sqlstate.Server) (nodes []int) {
 	for node := range s.plan.Settings.Nodes {
 		role := s.plan.System.Roles.Of(node)
 		if !role.Serves && role.IsTested() && !isDatabase(databases, node) {

@@ -5,107 +5,96 @@ import (
 	"slices"
 
 	"chaosctl/faults/proxy"
-	"chaosctl/metrics"
+	"chaosctl/faults/proxy/providerfeed"
+	"chaosctl/internal/stdlib/each"
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
-	"chaosctl/runner/clients"
-	"chaosctl/runner/providers"
 	"chaosctl/runner/race"
 )
 
-// providerObserver looks for the work that an application has done twice at an external role. It implements providers.Service.
+// providerObserver follows the calls of external roles. The sweep compares them as rows. Under load, no run has its own rows, so only
+// the plainest duplicate shows: one request with the key of an operation has created two objects.
 type providerObserver struct {
 	scope
 	load     *loadDriver
 	audit    *audit
 	requests *requestLog
-	liveness *livenessChecker
 
-	observer *providers.Observer // nil if the cycle compares nothing
+	source *providerfeed.Source // It is nil if no role is a provider.
 }
 
 // begin follows the start of the log of requests.
 func (p *providerObserver) begin() {
 	roles := p.plan.System.Roles
 	hasProvider := slices.ContainsFunc(roles, func(r history.Role) bool { return r.External })
-	mayRepeat := p.plan.Policy.IsControl || race.IsIn(p.plan.Schedule) // a race sends steps twice by itself
-	if !hasProvider || p.requests.proxy == nil || p.load.workload.BeginAgain == nil || mayRepeat {
-		return
+	if hasProvider && p.requests.proxy != nil && p.load.workload.BeginCued != nil {
+		p.requests.proxy.Transcribe(func(l proxy.Link) bool { return roles.Of(l.To).External && !roles.Of(l.From).External })
+		p.source = providerfeed.New(roles, p.requests.proxy.TakeTranscripts)
 	}
-	p.requests.proxy.Transcribe(func(l proxy.Link) bool { return roles.Of(l.To).External && !roles.Of(l.From).External })
-	p.observer = providers.New(p, providers.Config{
-		Roles: roles, Operations: p.load.workload.Operations, HasOtherClients: len(p.plan.System.Drivers) > 0 && !p.plan.Policy.SkipsDrivers,
-		Patience: p.plan.Settings.RecoveryLimit(), Started: p.rec.started, MayBeKnown: p.mayBeKnown,
-	})
 }
 
-func (p *providerObserver) mayBeKnown(route string) bool {
-	signature := metrics.SignatureOfDuplicate(p.plan.Redactor.Text(route))
-	return slices.ContainsFunc(p.plan.Known, func(k metrics.KnownFailure) bool { return k.Signature.Matches(signature) })
-}
-
-// check reports whether a chain may go on. Call it while the clients rest.
-func (p *providerObserver) check(ctx context.Context) bool {
-	isClean := true
-	p.observe(ctx, func() { isClean = p.observer.Check(ctx) })
-	return isClean
-}
-
-// finish runs after the last evaluation of the invariants. One that is broken makes a further wait needless.
+// finish gives a worker the recovery limit to repeat a call whose response it has not got, and the service as long to take a duplicate
+// back. A broken invariant makes that wait needless.
 func (p *providerObserver) finish(ctx context.Context, isInOutage bool) {
-	p.observe(ctx, func() {
-		if !p.audit.hasViolation() && !isInOutage {
-			p.observer.Finish(ctx)
-		}
-		p.load.recordOperations()
-	})
-}
-
-func (p *providerObserver) observe(ctx context.Context, do func()) {
-	if p.observer == nil {
+	if p.source == nil || p.plan.Policy.IsControl || race.IsIn(p.plan.Schedule) { // A race sends steps twice by itself.
 		return
 	}
-	defer clients.Direct{Load: p.load.clients}.HoldProbes()()
-	p.liveness.alone(ctx, func() {
-		do()
-		p.record(p.observer.Result())
+	var found history.Providers
+	wait.Poll(ctx, func(int) bool {
+		var isOpen bool
+		found, isOpen = p.count()
+		return !isOpen || isInOutage || p.audit.hasViolation()
 	})
-}
-
-// record also withdraws the clearance of the faults that have met a duplicate. A worker may have made it several rounds later.
-func (p *providerObserver) record(result *history.Providers) {
-	if result == nil {
-		return
-	}
-	for i := range result.Repeats {
-		result.Repeats[i].Route = p.plan.Redactor.Text(result.Repeats[i].Route)
-	}
 	p.rec.withHistory(func(h *history.History) {
-		h.Providers = result
-		d := result.Duplicate()
+		if found.Compared+len(found.Repeats) > 0 && h.Providers == nil {
+			h.Providers = &found
+		}
+		d := found.Duplicate()
 		for i, w := range h.FaultWindows {
-			if d != nil && w.Meets(d.First, d.Decided) {
-				h.FaultWindows[i].Cleared = false
-			}
+			h.FaultWindows[i].Cleared = w.Cleared && (d == nil || !w.Meets(d.First, d.Decided))
 		}
 	})
 }
 
-// TakeTranscripts implements providers.Service.
-func (p *providerObserver) TakeTranscripts() []proxy.Transcript {
-	return p.requests.proxy.TakeTranscripts()
-}
-
-// Progress implements providers.Service.
-func (p *providerObserver) Progress() ([]history.Operation, []history.FaultWindow) {
-	return clients.Direct{Load: p.load.clients}.Ended(0), p.rec.windows()
-}
-
-// Send implements providers.Service.
-func (p *providerObserver) Send(ctx context.Context, name string) history.Operation {
-	return p.load.clients.SendOne(ctx, name)
-}
-
-// Repeat implements providers.Service.
-func (p *providerObserver) Repeat(ctx context.Context, like history.Operation) history.Operation {
-	return p.load.clients.SendLike(ctx, like)
+// count also reports whether the service may still change the result.
+func (p *providerObserver) count() (found history.Providers, isOpen bool) {
+	windows, operations := p.rec.windows(), p.rec.history.Operations
+	equal := map[string][]*providerfeed.Object{}
+	var order []string
+	for _, o := range p.source.Unfollowed() {
+		if request := o.Route + o.Fingerprint + slices.Max(append(o.Keys, "")); len(o.Keys) > 0 && !o.IsUndone {
+			order = each.AppendNew(order, request)
+			equal[request] = append(equal[request], o)
+		}
+	}
+	isUsual := map[string]bool{} // The route gets equal requests without a fault too.
+	for _, request := range order {
+		objects := equal[request]
+		first, last := objects[0], objects[len(objects)-1]
+		attempts := each.Filter(operations, func(op history.Operation) bool { return slices.Contains(first.Keys, op.Key) })
+		if len(attempts) == 0 {
+			continue
+		}
+		r := history.Repeat{
+			Kind: first.Kind, Route: p.plan.Redactor.Text(first.Route), Provider: first.Provider, Operation: attempts[0].ID, Key: attempts[0].Key,
+			Found: len(objects), Usual: len(attempts), First: first.Sent.Sub(p.rec.started), Decided: last.Sent.Sub(p.rec.started),
+		}
+		i := slices.IndexFunc(windows, func(w history.FaultWindow) bool { return w.Meets(r.First, r.Decided) })
+		isDuplicate := r.Found > r.Usual
+		if i < 0 {
+			isUsual[r.Route] = isUsual[r.Route] || isDuplicate
+			continue
+		}
+		r.Decided = max(r.First, windows[i].InjectStarted)
+		if isDuplicate && !slices.ContainsFunc(found.Repeats, func(other history.Repeat) bool { return other.Route == r.Route }) {
+			found.Repeats = append(found.Repeats, r)
+		}
+		if r.Kind == history.RepeatedObject {
+			found.Compared++
+			mayBeRepeated := last.Response == "" && attempts[len(attempts)-1].Outcome == history.OK
+			isOpen = isOpen || (isDuplicate || mayBeRepeated) && p.rec.elapsed() < last.Sent.Sub(p.rec.started)+p.plan.Settings.RecoveryLimit()
+		}
+	}
+	found.Repeats = slices.DeleteFunc(found.Repeats, func(r history.Repeat) bool { return isUsual[r.Route] })
+	return found, isOpen
 }

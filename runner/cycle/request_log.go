@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/cluster/hook/sqlitecalls"
+	"chaosctl/faults/commit"
 	"chaosctl/faults/fault"
 	"chaosctl/faults/proxy"
 	"chaosctl/internal/network/silence"
@@ -89,7 +91,7 @@ func (l *requestLog) describe(logged []proxy.Logged) (all []history.Request) {
 		return max(0, at.Sub(l.rec.started))
 	}
 	for i, r := range logged {
-		if roles.Of(r.From).CanReplace(roles.Of(r.To)) {
+		if r.From != r.To && roles.Of(r.From).CanReplace(roles.Of(r.To)) {
 			continue
 		}
 		all = append(all, history.Request{
@@ -106,6 +108,28 @@ const longestHold = time.Minute
 
 // hold keeps a request from its server until release is called, which returns nil if none has come.
 func (l *requestLog) hold(at race.Request) (held <-chan struct{}, release func() *history.RequestHit) {
+	var end func() []proxy.Hit
+	if at.To == history.SQLite {
+		nodes := l.plan.System.Roles.Members(at.From)
+		if len(nodes) == 0 { // Without roles, each node serves.
+			nodes = l.plan.System.Roles.Serving(l.plan.Settings.Nodes)
+		}
+		held, end = commit.Target{Watcher: sqlitecalls.Of(l.plan.Server), Runs: l.runs(), Nodes: nodes, Request: at.Name, Nth: at.Nth}.Hold()
+	} else {
+		held, end = l.holdAtProxy(at)
+	}
+	return held, func() *history.RequestHit {
+		for _, hit := range end() {
+			return &history.RequestHit{
+				AtUS: hit.At.Sub(l.rec.started).Microseconds(), From: hit.From, To: hit.To, Name: at.Name, Outcome: string(hit.Outcome),
+				HeldMS: hit.Held.Milliseconds(),
+			}
+		}
+		return nil
+	}
+}
+
+func (l *requestLog) holdAtProxy(at race.Request) (held <-chan struct{}, release func() []proxy.Hit) {
 	roles := l.plan.System.Roles
 	rule := proxy.Rule{Links: map[proxy.Link]bool{}, Request: at.Name, Nth: at.Nth, Count: 1, Outcome: proxy.RequestRaced, Delay: longestHold}
 	for _, from := range roles.Members(at.From) {
@@ -114,16 +138,10 @@ func (l *requestLog) hold(at race.Request) (held <-chan struct{}, release func()
 		}
 	}
 	active := l.proxy.Apply(rule)
-	return active.FirstHit(), func() *history.RequestHit {
+	return active.FirstHit(), func() []proxy.Hit {
 		limited, cancel := context.WithTimeout(context.Background(), longestHold)
 		defer cancel()
 		_ = active.Remove(limited) // it only waits for the delivery, whose failure the client sees
-		for _, hit := range active.Result().Hits {
-			return &history.RequestHit{
-				AtUS: hit.At.Sub(l.rec.started).Microseconds(), From: hit.From, To: hit.To, Name: at.Name, Outcome: string(hit.Outcome),
-				HeldMS: hit.Held.Milliseconds(),
-			}
-		}
-		return nil
+		return active.Result().Hits
 	}
 }

@@ -77,7 +77,7 @@ func (s *suiteStage) configure() (suite.Config, error) {
 	app, _ := s.plan.Server.(describedApplication) // only a description has drivers
 	servers := s.dialed(app.SQLServers(s.nodes.configs()))
 	config.SQLNodes = each.Map(servers, func(server sqlstate.Server) int { return server.Node })
-	config.HasWorkers = len(s.workers(servers)) > 0
+	config.HasWorkers = len(s.workerNodes(servers)) > 0
 	if isCompared, _, except := app.AllOrNothing(); isCompared {
 		s.sampler = sqlstate.Sampler{Servers: servers, Except: except, Catalog: &sqlstate.Catalog{}}
 	}

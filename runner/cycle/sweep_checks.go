@@ -2,6 +2,7 @@ package cycle
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -50,9 +51,6 @@ func (s *sweepStage) IsUndamaged(ctx context.Context) bool {
 	return s.isUndamaged(ctx, s.bursts)
 }
 
-// HasNoDuplicate implements sweep.Checks.
-func (s *sweepStage) HasNoDuplicate(ctx context.Context) bool { return s.providers.check(ctx) }
-
 // Recovers implements sweep.Checks.
 func (s *sweepStage) Recovers(ctx context.Context) bool {
 	defer s.announceIfOverdue()()
@@ -99,10 +97,12 @@ func (s *sweepStage) FindExit() (isDown, isCrash bool) {
 
 // Restart implements sweep.Checks. A node that has crashed starts outside the history, since the record of its try has its exit.
 func (s *sweepStage) Restart(ctx context.Context) bool {
-	if s.plan.Sweep == nil { // The later stages of the cycle restart it, and judge how it returns.
+	hasCrashed := slices.ContainsFunc(s.nodes.down(), func(node int) bool { return !slices.Contains(s.nodes.killed(), node) })
+	if s.plan.Sweep == nil && hasCrashed { // The later stages of the cycle restart it, and judge how it returns.
 		return false
 	}
-	if s.restarter.restartKilled(ctx) != nil {
+	killed := s.nodes.killed()
+	if s.restarter.restartKilled(ctx) != nil || slices.ContainsFunc(killed, func(node int) bool { return !s.nodes.isRunning(node) }) {
 		return false
 	}
 	ready, cancel := s.plan.Settings.ReadyContext(ctx)

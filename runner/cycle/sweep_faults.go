@@ -3,6 +3,8 @@ package cycle
 import (
 	"context"
 	"slices"
+	"sync"
+	"sync/atomic"
 
 	"chaosctl/faults/fault"
 	"chaosctl/metrics/history"
@@ -32,44 +34,69 @@ func roundOf(r sweep.Round) schedule.Round {
 // Plan implements sweep.Faults.
 func (s *sweepStage) Plan(rounds int) { s.planned = rounds }
 
-// sweepInjection heals its fault in the background, because an operation may wait for that.
+// sweepInjection injects and heals its fault in the background, because both may wait for an operation. It is the fault.Pacer of a kill.
 type sweepInjection struct {
-	active fault.Injection
 	window string
 	end    func()
-	healed chan struct{}
-	err    error // It is set before healed is closed.
+
+	arm           func()
+	armed, healed chan struct{}
+	active        atomic.Pointer[fault.Injection]
+	err           error // It is set before healed is closed.
 }
 
 // Inject implements sweep.Faults. It returns neither an injection nor an error if the history has a missed fault instead.
 func (s *sweepStage) Inject(ctx context.Context, r sweep.Round) (sweep.Injection, error) {
 	f := s.schedule(r)
-	var err error
 	if r.Position < 0 {
-		f.Fault, err = s.nodes.harness.PrepareRunning(ctx, r.Fault)
+		prepared, err := s.nodes.harness.PrepareRunning(ctx, r.Fault)
+		if err != nil {
+			return nil, s.windows.addMissed(ctx, f, err)
+		}
+		f.Fault = prepared
 	}
-	var active fault.Injection
-	if err == nil {
-		s.faults.logs.mark()
-		moment := injection.Moment{Rand: s.plan.stream(f.purpose(forFault)), Elapsed: s.rec.elapsed, Primary: s.bursts.Primary(), Requests: s.bursts.Part}
-		active, err = s.nodes.harness.Inject(ctx, f.Fault, moment)
-	}
-	if err != nil {
-		f.Fault = r.Fault
-		return nil, s.windows.addMissed(ctx, f, err)
-	}
+	f.Down = 0 // The stage restarts a node at once.
 	lasting, end := context.WithCancel(ctx)
-	i := &sweepInjection{active: active, window: s.plan.windowID(f), end: end, healed: make(chan struct{})}
-	s.injections[i.window] = active
+	i := &sweepInjection{window: s.plan.windowID(f), end: end, armed: make(chan struct{}), healed: make(chan struct{})}
+	i.arm = sync.OnceFunc(func() { close(i.armed) })
+	s.injections[i.window] = i
+	s.faults.logs.mark()
+	moment := injection.Moment{
+		Rand: s.plan.stream(f.purpose(forFault)), Elapsed: s.rec.elapsed, Primary: s.bursts.Primary(), Requests: s.bursts.Part, Pacer: i,
+	}
 	h := &healer{scope: s.scope, logs: s.faults.logs, windows: s.windows, cleanup: s.faults.cleanup, leases: &s.faults.leases, duty: s.faults.duty}
 	go func() {
 		defer close(i.healed)
+		active, err := s.nodes.harness.Inject(ctx, f.Fault, moment)
+		if err != nil {
+			i.err = s.windows.addMissed(ctx, f, err)
+			return
+		}
+		i.active.Store(&active)
+		i.arm()
 		i.err = h.keepActive(lasting, active, f)
 	}()
-	return i, nil
+	select {
+	case <-i.armed:
+		return i, nil
+	case <-i.healed:
+		end()
+		return nil, i.err
+	}
 }
 
-func (i *sweepInjection) HasHit() bool { return len(injection.Hits(i.active)) > 0 }
+func (i *sweepInjection) Release(float64)               { i.arm() }
+func (i *sweepInjection) AwaitReleased(context.Context) {}
+func (i *sweepInjection) AwaitService(context.Context)  {}
+
+func (i *sweepInjection) requests() []history.RequestHit {
+	if i == nil || i.active.Load() == nil {
+		return nil
+	}
+	return injection.Requests(*i.active.Load())
+}
+
+func (i *sweepInjection) HasHit() bool { return len(i.requests()) > 0 }
 
 func (i *sweepInjection) Healed() <-chan struct{} { return i.healed }
 

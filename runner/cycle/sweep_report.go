@@ -11,12 +11,12 @@ import (
 
 	"chaosctl/faults/proxy"
 	"chaosctl/internal/files/private"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/cycle/behaviour"
 	"chaosctl/runner/cycle/output"
 	"chaosctl/runner/event"
-	"chaosctl/runner/injection"
 	"chaosctl/runner/schedule"
 	"chaosctl/runner/sweep"
 )
@@ -68,7 +68,9 @@ func blame(w *history.FaultWindow, p sweep.Problem) {
 
 // addEvidence adds a problem to a history. Only an excerpt has no other fault after which an eventual invariant would get time again.
 func addEvidence(h *history.History, p sweep.Problem, isExcerpt bool) {
-	if p.Effect != nil {
+	if p.Duplicate != nil {
+		h.Providers = &history.Providers{Compared: 1, Repeats: []history.Repeat{*p.Duplicate}}
+	} else if p.Effect != nil {
 		h.Database.Effects = append(h.Database.Effects, *p.Effect)
 	}
 	for i, v := range h.Invariants {
@@ -93,8 +95,8 @@ func (s *sweepStage) excerpt(own *plan, p sweep.Problem) *recorder {
 	w.ID = window
 	w.Cleared = false
 	blame(w, p)
-	if active := s.injections[p.Window]; active != nil {
-		w.Requests = s.windows.public(injection.Requests(active))
+	if hits := s.injections[p.Window].requests(); len(hits) > 0 {
+		w.Requests = s.windows.public(hits)
 	}
 	if p.Effect != nil {
 		p.Effect.Window = window
@@ -107,6 +109,7 @@ func (s *sweepStage) excerpt(own *plan, p sweep.Problem) *recorder {
 		h.Writers = whole.Writers
 		h.Stages = append(slices.Clone(whole.Stages), history.StageInterval{Name: history.LoadStage, Began: p.Began, Ended: s.rec.elapsed()})
 		h.Liveness = slices.Clone(whole.Liveness[:min(1, len(whole.Liveness))])
+		h.Restarts = each.Filter(whole.Restarts, func(r history.Restart) bool { return w.Killed && w.InjectStarted < r.Started && r.Started < p.Ended })
 		if d := whole.Database; d != nil {
 			h.Database = &history.Database{IsJudged: true, IsGuaranteed: d.IsGuaranteed, Except: d.Except}
 		}
@@ -121,7 +124,7 @@ func (s *sweepStage) excerpt(own *plan, p sweep.Problem) *recorder {
 	}
 	addEvidence(h, p, true)
 	until := max(p.Ended, w.Healed)
-	logged := proxy.WithoutHandshakes(s.requests.proxy.LogSince(rec.started.Add(p.Began)))
+	logged := proxy.WithoutHandshakes(s.loggedSince(rec.started.Add(p.Began)))
 	h.Requests = slices.DeleteFunc(s.requests.describe(logged), func(r history.Request) bool { return r.Sent > until })
 	return rec
 }

@@ -115,8 +115,8 @@ type Workload struct {
 	Operations     []string
 	BeginOperation func(name string, c Call) Request
 
-	// BeginAgain repeats an earlier change with its random values: as a retry with its key, or else as a new operation. It may be nil.
-	BeginAgain func(earlier history.Operation, c Call, isRetry bool) Request
+	// BeginRetry continues an earlier change with its key. It may be nil.
+	BeginRetry func(earlier history.Operation) Request
 	// BeginCued is BeginOperation for an operation of the sweep. It may be nil.
 	BeginCued func(name string, c Call, cue *Cue) Request
 }

@@ -33,9 +33,14 @@ const (
 	maxSteps      = 32
 )
 
-// Kind returns the fault. It needs the clients and the invariants of a cycle, so the sweep runs it, and no Inject.
-func Kind() fault.Kind {
+// Kind returns the fault. It needs the clients and the invariants of a cycle, so the sweep runs it, and no Inject. Without a proxy,
+// it can hold only the transactions of SQLite.
+func Kind(needsProxy bool) fault.Kind {
 	const stepRange = "a number from 1 to 32"
+	needs := fault.Needs{Lab: []lab.Capability{lab.LocalProcesses}}
+	if needsProxy {
+		needs = fault.Needs{Lab: []lab.Capability{lab.Connections}, Programs: []string{"iptables"}}
+	}
 	return fault.Kind{
 		Spec: fault.Spec{
 			Name: Name, Summary: "hold the requests of an operation, one at a time, while a second operation runs",
@@ -47,7 +52,7 @@ func Kind() fault.Kind {
 				{Name: "shared", Default: earlierSteps, Range: "earlier, or a number of steps", Help: "the first steps, which only the first operation sends"},
 				{Name: "holds", Default: string(AllHolds), Range: "all or first", Help: "first takes the four most likely ones"},
 			},
-			Needs: fault.Needs{Lab: []lab.Capability{lab.Connections}, Programs: []string{"iptables"}},
+			Needs: needs,
 		},
 		Tactics: []fault.Tactic{{Target: fault.OnPair}},
 		New:     readPlan,

@@ -136,7 +136,7 @@ func (g *Generator) observe(r metrics.Record, load setup, isSurvey bool) {
 	opens := !g.hasTargets && endsSurvey
 	if opens && hasSurvey {
 		g.applySurvey(r.Profile.Survey)
-		g.causes = g.findCauses(r.Profile)
+		g.isOfOperation = g.findCaused(r.Profile)
 	}
 	if opens {
 		g.addTargets()

@@ -7,6 +7,7 @@ import (
 	"chaosctl/metrics"
 	"chaosctl/metrics/harshness"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/profile"
 )
 
 // atRecoveries is the activity of the requests that a restart sends.
@@ -28,9 +29,8 @@ func (set *requestSet) addRecoveries(record metrics.Record) {
 		hasEndedCaller := func(w history.FaultWindow) bool {
 			return harshness.EndsNodes(w) && slices.Contains(w.Nodes, s.cluster.members(r.From)[0])
 		}
-		_, isOfOperation := s.causes[r.String()]
 		isNew := !set.isKnown[r.String()]
-		mayBeOfRestart := !isOfOperation && !r.IsHandshake && (isNew || classOf(r) == rarities)
+		mayBeOfRestart := !s.isOfOperation[r.String()] && !r.IsHandshake && (isNew || classOf(r) == rarities)
 		if isTarget && mayBeOfRestart && s.Surveys && slices.ContainsFunc(record.FaultWindows, hasEndedCaller) {
 			requestPlace{Request: r}.addRecovery(s, restart, isNew)
 		}
@@ -69,4 +69,14 @@ func (p requestPlace) addRecovery(s *service, restart *kind, needsOpenWork bool)
 		}
 		s.table.add(t, atRecoveries, p.Link())
 	}
+}
+
+// findCaused returns the requests in the survey's profile that an operation causes.
+func (s *service) findCaused(seen *profile.Profile) map[string]bool {
+	isCaused := map[string]bool{}
+	for _, request := range seen.Requests {
+		r, _ := s.canonicalRequest(request)
+		isCaused[r.String()] = isCaused[r.String()] || !s.IsRestless && !seen.Survey.Excludes(request)
+	}
+	return isCaused
 }

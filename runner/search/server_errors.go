@@ -8,9 +8,11 @@ import (
 	"chaosctl/faults/fault"
 )
 
-// NeedsProfile reports whether a kind is of use only at the errors or the pairs that a profile lists. Elsewhere it would mostly miss.
+// NeedsProfile reports whether a kind is of use only at the errors, the commits or the pairs that a profile lists. Elsewhere it would mostly miss.
 func NeedsProfile(k fault.Kind) bool {
-	isOther := func(t fault.Tactic) bool { return t.Target != fault.OnFallibleRequest && t.Target != fault.OnPair }
+	isOther := func(t fault.Tactic) bool {
+		return !slices.Contains([]fault.TargetType{fault.OnFallibleRequest, fault.OnCommit, fault.OnPair}, t.Target)
+	}
 	return len(k.Tactics) > 0 && !slices.ContainsFunc(k.Tactics, isOther)
 }
 

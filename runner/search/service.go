@@ -28,7 +28,7 @@ type service struct {
 
 	hasFailed bool // a cycle has failed the campaign
 
-	causes map[string]profile.Operation // by request: the first operation that causes it
+	isOfOperation map[string]bool // by request
 }
 
 func newService(c Config) *service {

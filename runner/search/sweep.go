@@ -8,6 +8,7 @@ import (
 	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/failure"
+	"chaosctl/metrics/history"
 	"chaosctl/runner/cycle"
 	"chaosctl/runner/schedule"
 	"chaosctl/runner/sweep"
@@ -28,6 +29,8 @@ const (
 type Sweep struct {
 	*service
 	order sweep.Order
+	// kills are the outcomes of the extra cycle. They are nil once that has begun.
+	kills []sweep.Outcome
 
 	running int // It is the number of the cycle that has no record yet, or 0.
 	cycles  int
@@ -36,13 +39,25 @@ type Sweep struct {
 	isOver  bool
 }
 
-// Sweep returns the sweep of the search. It has no cycles unless one operation can run alone, and there are requests between roles.
+// Sweep returns the sweep of the search. It has no cycles unless one operation can run alone, and there may be requests between roles
+// or commits of SQLite.
 func (g *Generator) Sweep() *Sweep {
 	w := &Sweep{service: g.service, order: sweep.Order{Roles: map[string]sweep.Role{}}}
-	for _, t := range g.tacticsFor(fault.OnRequest, fault.OnHTTPRequest, fault.OnFallibleRequest, fault.OnPair) {
-		for i, f := range t.variants {
-			w.order.Outcomes = append(w.order.Outcomes, sweep.Outcome{Name: t.nameWithout("request"), Text: f.Brief(), Target: t.target, IsMinor: i > 0})
+	for _, t := range g.tacticsFor(fault.OnRequest, fault.OnHTTPRequest, fault.OnFallibleRequest, fault.OnCaller, fault.OnCommit, fault.OnPair) {
+		kills := sweep.Kills(t.variants[0])
+		if t.target == fault.OnCaller && !kills || kills && slices.Contains(g.Without, "kill") {
+			continue
 		}
+		for i, f := range t.variants {
+			outcome := sweep.Outcome{Name: t.nameWithout("request"), Text: f.Brief(), Target: t.target, IsMinor: i > 0}
+			w.order.Outcomes = append(w.order.Outcomes, outcome)
+			if kills {
+				w.kills = append(w.kills, outcome)
+			}
+		}
+	}
+	if len(g.Roles) == 0 {
+		w.order.Roles[history.OnlyRole] = sweep.Role{Selector: "all"}
 	}
 	for _, role := range g.Roles {
 		w.order.Roles[role.Name] = sweep.Role{Name: role.Name, Selector: g.cluster.selector(g.cluster.canonical(role.Name))}
@@ -52,7 +67,8 @@ func (g *Generator) Sweep() *Sweep {
 			w.order.ProvesEach = each.AppendNew(w.order.ProvesEach, k.Operation)
 		}
 	}
-	w.isOver = !g.Surveys || g.IsRestless || g.Replayed != nil || !g.Roles.AreDifferent() || len(w.order.Outcomes) == 0
+	mayHaveRequests := g.Roles.AreDifferent() || g.IsApplication && len(g.tacticsFor(fault.OnCommit)) > 0
+	w.isOver = !g.Surveys || g.IsRestless || g.Replayed != nil || !mayHaveRequests || len(w.order.Outcomes) == 0
 	return w
 }
 
@@ -60,9 +76,12 @@ func (g *Generator) Sweep() *Sweep {
 // of the time. It goes on once the verdict has its tests, whenever the other cycles have caught up. A failed campaign has its verdict.
 func (w *Sweep) Next(number int, remaining time.Duration, hasOwnCluster bool) (_ Cycle, _ sweep.Order, ok bool) {
 	limit := remaining
+	isVerdictWaiting := w.table.awaits(forVerdict) || len(w.table.guarantees) < 2
+	if w.running > 0 && hasOwnCluster && !isVerdictWaiting {
+		return w.nextOfKills(remaining / sweepShare)
+	}
 	if !hasOwnCluster && !w.hasFailed {
 		limit = w.For/sweepShare - w.spent
-		isVerdictWaiting := w.table.awaits(forVerdict) || len(w.table.guarantees) < 2
 		if limit < w.start+leastSweep && !isVerdictWaiting && w.spent*sweepShare < w.For-remaining {
 			limit = remaining / sweepShare
 		}
@@ -73,11 +92,26 @@ func (w *Sweep) Next(number int, remaining time.Duration, hasOwnCluster bool) (_
 	}
 	w.running = number
 	w.cycles++
+	return w.cycleFor(limit - w.start), w.order, true
+}
+
+// nextOfKills lets a further cluster take the kills of a sweep that is still running, from the last one on.
+func (w *Sweep) nextOfKills(limit time.Duration) (_ Cycle, _ sweep.Order, ok bool) {
+	if len(w.kills) == 0 || !w.Elastic || limit < w.speed.setUp+leastSweep {
+		return Cycle{}, sweep.Order{}, false
+	}
+	order := w.order
+	order.Outcomes, w.kills = w.kills, nil
+	order.IsExtra = true
+	return w.cycleFor(limit), order, true
+}
+
+func (w *Sweep) cycleFor(limit time.Duration) Cycle {
 	options := schedule.Options{Workload: w.generalWorkload(), Burst: 1}
 	if w.FitsClients {
 		options.Clients = 1
 	}
-	return Cycle{Schedule: formatRound(nil) + " " + options.String(), Limit: min(limit-w.start, longestSweep)}, w.order, true
+	return Cycle{Schedule: formatRound(nil) + " " + options.String(), Limit: min(limit, longestSweep)}
 }
 
 // Learn takes each record of the campaign, also a stored one, and reports whether it belongs to the sweep.
@@ -102,7 +136,7 @@ func (w *Sweep) Learn(r metrics.Record) bool {
 			w.order.Guilty = each.AppendNew(w.order.Guilty, own.Aim())
 		}
 	}
-	if r.Sweep != nil && r.Sweep.TryOf > 0 {
+	if r.Sweep != nil && (r.Sweep.TryOf > 0 || r.Sweep.IsExtra) {
 		return true
 	}
 	if isOwn {

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"chaosctl/faults/proxy"
+	"chaosctl/faults/proxy/providerfeed"
 	"chaosctl/internal/stdlib/each"
-	"chaosctl/runner/providers"
 )
 
 // transcribeProviders keeps the changes that the application makes at external roles.
@@ -30,7 +30,7 @@ func (t *trial) duplicate(variants []*variant) string {
 		if len(alike) < 2 {
 			continue
 		}
-		kept := providers.Kept(alike, atProvider, q.To)
+		kept := providerfeed.Kept(alike, atProvider, q.To)
 		isUsual := func(v *variant) bool { _, most := v.counts(q); return kept <= max(1, most) }
 		if !slices.ContainsFunc(variants, isUsual) {
 			return fmt.Sprintf("%d objects with %v", kept, q)

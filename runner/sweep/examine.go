@@ -3,7 +3,9 @@ package sweep
 import (
 	"context"
 	"slices"
+	"strings"
 
+	"chaosctl/cluster/feed"
 	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/sweep/rows"
@@ -143,4 +145,26 @@ func partsOf(differences []rows.Difference) (parts []history.Part) {
 		parts = each.AppendNew(parts, history.Part{Place: d.Place, State: states[d.How]})
 	}
 	return parts
+}
+
+// duplicateOf returns nil unless all damage of an effect is a surplus at one route of a provider.
+func (s *stage) duplicateOf(t *try, e history.Effect) *history.Repeat {
+	if e.Kind() != history.DoneTwice || t.race != nil || len(e.Damage) != 1 {
+		return nil
+	}
+	route := e.Damage[0].Table
+	count := func(r *run) int {
+		return each.Count(r.changes, func(c rows.Change) bool {
+			return c.Table == route && c.Class == feed.Object && c.Action() == rows.Insert
+		})
+	}
+	if count(t.run) == 0 {
+		return nil
+	}
+	link, _, _ := strings.Cut(route, ": ")
+	_, provider, _ := strings.Cut(link, " → ")
+	return &history.Repeat{
+		Kind: history.RepeatedObject, Route: route, Provider: provider, Operation: e.Operation, Key: t.last().Key,
+		Found: count(t.run), Usual: count(t.subject.runs[0]), First: t.began, Decided: t.ended,
+	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/cluster/feed"
 	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/race"
@@ -78,6 +79,10 @@ func (s *stage) learn(ctx context.Context, subjects []*subject) (points []point)
 	s.learned = nil
 	points = append(points, s.latePoints(subjects, points, began, prompt)...)
 	s.learnAnonymousWork(ctx, subjects, unnamed)
+	for _, o := range subjects { // An operation that only calls providers has its own data elsewhere.
+		isStored := func(c rows.Change) bool { return c.Class == feed.Stored }
+		o.isUnseen = o.isUnseen || len(o.runs) > 0 && len(o.runs[0].changes) > 0 && !slices.ContainsFunc(o.runs[0].changes, isStored)
+	}
 	return points
 }
 
@@ -289,8 +294,12 @@ func (s *stage) awaitAnonymousWork(ctx context.Context, o *subject, r *run, mayB
 	}
 }
 
-// isShown reports whether an operation that only reads, or such a step of one operation, uses a table.
+// isShown reports whether an operation that only reads, or such a step of one operation, uses a table. It may, if its reads are
+// unknown.
 func (s *stage) isShown(ctx context.Context, o *subject, table string) bool {
+	if !s.ledger.showsReads[table] {
+		return true
+	}
 	if !s.hasRead {
 		s.hasRead = true
 		for _, other := range s.Operations {

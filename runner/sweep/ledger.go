@@ -38,6 +38,8 @@ type ledger struct {
 
 	// An undivided kind has come without an owner, as the sum for a batch of jobs does. Which runs get it is chance, so it is not compared.
 	isUndivided map[rows.Kind]bool
+	// showsReads has the tables for which Change.ShowsReads holds.
+	showsReads map[string]bool
 	// lastSeen has the time of the latest change of each kind, whoever has got it.
 	lastSeen map[rows.Kind]time.Duration
 	// unowned has the movements of numbers that belong to no run.
@@ -73,7 +75,7 @@ func newLedger() *ledger {
 		byKey: map[int]*run{}, byID: map[string][]insertion{}, warmUp: &run{isFirst: true}, namesRun: map[rows.Kind]bool{},
 		isShared: map[rows.Kind]bool{}, isBackground: map[rows.Kind]bool{}, isAnonymous: map[rows.Kind]bool{},
 		isLate: map[rows.Kind]bool{}, isSlow: map[rows.Kind]bool{}, isUndivided: map[rows.Kind]bool{},
-		lastSeen: map[rows.Kind]time.Duration{},
+		lastSeen: map[rows.Kind]time.Duration{}, showsReads: map[string]bool{},
 	}
 }
 
@@ -136,6 +138,7 @@ func (l *ledger) add(all []sighting, limit time.Duration, isLearning bool) (unna
 	for i, s := range all {
 		kind := s.Kind()
 		l.lastSeen[kind] = s.at
+		l.showsReads[s.Table] = s.ShowsReads
 		owner := l.named(s)
 		isIndirect := owner == nil
 		if isIndirect {

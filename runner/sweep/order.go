@@ -6,10 +6,12 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/faults/commit"
 	"chaosctl/faults/fault"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/profile"
 	"chaosctl/runner/race"
+	"chaosctl/runner/schedule"
 )
 
 // Order asks a stage to choose its own rounds. It travels from the search to a shard as JSON.
@@ -23,6 +25,8 @@ type Order struct {
 	Guilty []Aim `json:"guilty,omitempty"`
 	// ProvesEach has the operations whose damage a known entry accepts only at certain requests. An empty name stands for all.
 	ProvesEach []string `json:"proves_each,omitempty"`
+	// IsExtra marks a sweep beside the main one. It begins with the rounds that the other would reach last.
+	IsExtra bool `json:"extra,omitempty"`
 }
 
 // Role names the nodes that do the job of a role.
@@ -37,7 +41,7 @@ type Aim struct {
 	Request   string `json:"request"`
 }
 
-// Outcome is a variant of a fault that costs at most a connection, or the fault of races.
+// Outcome is a variant of a fault that costs at most a connection or a restart, or the fault of races.
 type Outcome struct {
 	// Name is a part of the names of targets.
 	Name    string           `json:"name"`
@@ -52,6 +56,9 @@ type Outcome struct {
 func (o Outcome) needsResponse() bool {
 	return slices.ContainsFunc(o.Fault.Spec.Params, func(p fault.Param) bool { return p.Name == "response" })
 }
+
+// Kills reports whether a fault at a request ends its caller at once.
+func Kills(f fault.Fault) bool { return f.Spec.Name == "kill" || f.Spec.Name == commit.KillName }
 
 // ID is equal for the rounds of one plan in all cycles.
 func (r Round) ID() string {
@@ -74,6 +81,7 @@ const (
 	doubleClicks         // each step is sent twice
 	atWrites             // a refusal at the other writes and at reads outside transactions; the other pairs
 	atInnerReads         // a refusal at the other reads; the other outcomes at changes
+	kills                // the caller is killed at each commit, write outside a transaction, and call
 	otherOutcomes        // the other outcomes elsewhere; all holds of each pair
 	otherVariants        // the other errors and endings elsewhere
 	postponed            // they would mostly repeat a failure
@@ -86,6 +94,8 @@ const mostEqual = 3
 type plan struct {
 	Round
 	target string
+	// need is the test that a PASS needs and the plan gives, or "".
+	need string
 	// isLate is set if the request comes after the response.
 	isLate bool
 	rank   [5]int
@@ -105,6 +115,17 @@ type point struct {
 	position  int // It counts the points of its operation.
 }
 
+func (p point) String() string {
+	text := fmt.Sprintf("%s → %s: %s", p.From, p.To, p.Name)
+	if p.Nth > 1 {
+		text += fmt.Sprintf(" (number %d)", p.Nth)
+	}
+	if p.operation != schedule.AnyOperation {
+		text += " in " + p.operation
+	}
+	return "a fault at " + text
+}
+
 // choice is an outcome for one request.
 type choice struct {
 	Outcome
@@ -114,8 +135,14 @@ type choice struct {
 
 // choicesAt returns the outcomes that a request can really get, in their order.
 func (o *Order) choicesAt(r Request) (all []choice) {
+	var last []choice
 	for _, outcome := range o.Outcomes {
 		switch {
+		case (outcome.Target == fault.OnCommit) != r.isOfSQLite(), r.isOfSQLite() && r.IsInTransaction:
+		case Kills(outcome.Fault):
+			if r.isChange() && !r.IsOneWay {
+				last = append(last, choice{Outcome: outcome, tier: kills})
+			}
 		case outcome.Target == fault.OnPair, outcome.Target == fault.OnHTTPRequest && !r.IsHTTP, r.IsOneWay && outcome.needsResponse():
 		case outcome.Target == fault.OnFallibleRequest:
 			for i, name := range r.Errors {
@@ -135,11 +162,15 @@ func (o *Order) choicesAt(r Request) (all []choice) {
 	for i := range all {
 		all[i].tier = tierOf(r, i == lostResponse, i == refusal, all[i].IsMinor)
 	}
-	return all
+	return append(all, last...)
 }
 
+func (r Request) isChange() bool { return !r.IsRead && !r.IsInTransaction && !r.IsHandshake }
+
+func (r Request) isOfSQLite() bool { return r.To == history.SQLite }
+
 func tierOf(r Request, isLostResponse, isRefusal, isMinor bool) int {
-	isChange := !r.IsRead && !r.IsInTransaction
+	isChange := r.isChange()
 	switch {
 	case r.IsHandshake && !isMinor:
 		return otherOutcomes
@@ -164,7 +195,7 @@ func (o *Order) plansAt(p point, patience time.Duration) (plans []*plan) {
 		return nil
 	}
 	for i, c := range o.choicesAt(p.Request) {
-		if c.tier >= otherOutcomes && p.Nth > mostEqual {
+		if c.tier >= kills && p.Nth > mostEqual {
 			continue
 		}
 		f := withParams(c.Fault, map[string]any{"request": p.Name})
@@ -178,8 +209,12 @@ func (o *Order) plansAt(p point, patience time.Duration) (plans []*plan) {
 			f = withParams(f, map[string]any{"error": c.error})
 			target += ", " + c.error
 		}
+		need := ""
+		if c.tier == atCommits && p.Nth <= mostEqual {
+			need = p.String()
+		}
 		plans = append(plans, &plan{
-			Round: Round{Operation: p.operation, Fault: f, Position: -1}, target: target, isLate: p.isLate,
+			Round: Round{Operation: p.operation, Fault: f, Position: -1}, target: target, need: need, isLate: p.isLate,
 			rank: [...]int{c.tier, countIf(p.isLate), countIf(p.Nth > mostEqual), p.position, i},
 		})
 	}
@@ -199,9 +234,13 @@ func (o *Order) plansOfPairs(pairs []history.Pair, comparesRows bool) (plans []*
 			if holds == race.FirstHolds {
 				tier = max(doubleClicks+countIf(!pair.IsTwice()), atInnerReads*countIf(!comparesRows))
 			}
+			need := ""
+			if holds == race.FirstHolds && pair.IsTwice() {
+				need = fmt.Sprintf("a race of step %d of %s", pair.First.Number, pair.First.Operation)
+			}
 			f := withParams(o.Outcomes[i].Fault, race.Plan{Pair: pair, Holds: holds}.Params())
 			plans = append(plans, &plan{
-				Round: Round{Operation: pair.First.Operation, Fault: f, Position: -1},
+				Round: Round{Operation: pair.First.Operation, Fault: f, Position: -1}, need: need,
 				target: profile.RacePrefix + fmt.Sprintf("%s, step %d, with %s, step %d, after %d shared steps: %s holds",
 					pair.First.Operation, pair.First.Number, pair.DescribeSecond(), pair.Second.Number, pair.Shared, holds),
 				rank: [...]int{tier, 1, 1, position, 0},
@@ -222,8 +261,16 @@ func (o *Order) sorted(plans []*plan) []*plan {
 	for _, aim := range o.Guilty {
 		failures[aim.Operation]++
 	}
-	plans = slices.DeleteFunc(plans, func(p *plan) bool { return len(isDone) > 0 && isDone[p.ID()] })
+	isMet := map[string]bool{}
+	plans = slices.DeleteFunc(plans, func(p *plan) bool {
+		hasRun := len(isDone) > 0 && isDone[p.ID()]
+		isMet[p.need] = isMet[p.need] || hasRun
+		return hasRun
+	})
 	for _, p := range plans {
+		if isMet[p.need] {
+			p.need = ""
+		}
 		if slices.Contains(o.Guilty, p.Aim()) || failures[p.Operation] >= provingRequests {
 			p.rank[0] += postponed
 		}
@@ -231,6 +278,9 @@ func (o *Order) sorted(plans []*plan) []*plan {
 		p.IsMinor = p.rank[0] >= otherOutcomes
 	}
 	slices.SortStableFunc(plans, func(a, b *plan) int { return slices.Compare(a.rank[:], b.rank[:]) })
+	if o.IsExtra {
+		slices.Reverse(plans)
+	}
 	return plans
 }
 

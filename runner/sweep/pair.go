@@ -75,6 +75,9 @@ func (s *stage) tryPair(ctx context.Context, p *plan, plan race.Plan) {
 		s.result.Tried = each.AppendNew(s.result.Tried, p.target)
 	}
 	s.err = window.End(ctx, missed)
+	if missed == nil || len(pair.traces[firstBefore]) > 0 {
+		s.meetNeed(p)
+	}
 	// Without rows, the next pair needs the invariants that this one has waived.
 	needsInvariants := !s.compares(pair.orders[firstBefore]) || pair.orders[firstBefore].isUnseen
 	if len(pair.waived) > 0 && needsInvariants && s.order != nil && !s.hasOpenSuspect() {
@@ -172,7 +175,7 @@ func (s *stage) tryRace(ctx context.Context, p *plan, pair *pair, window RaceWin
 		s.user = s.NewUser()
 		pair.hasSuspect = true
 	}
-	s.askOtherJudges(ctx, t, s.fails(differences))
+	s.askInvariants(ctx, t, s.fails(differences))
 	return true
 }
 

@@ -191,12 +191,17 @@ func (s *stage) runSerial(ctx context.Context, p *pair, order string) *run {
 			p.statuses = each.AppendNew(p.statuses, own.Code)
 			p.hasSerialError = p.hasSerialError || own.HasError()
 			if i == 0 && own.IsAcknowledged {
-				trace := each.Filter(s.RequestsSince(own.Began), func(q Request) bool { return !q.IsOfWorker && !q.IsHandshake })
+				trace := each.Filter(s.RequestsSince(own.Began), canBeHeld)
 				p.traces[order] = append(p.traces[order], each.Map(trace, func(q Request) race.Request { return q.Request }))
 			}
 		}
 	})
 	return r
+}
+
+// canBeHeld is false for a COMMIT of SQLite, which has the only write lock.
+func canBeHeld(q Request) bool {
+	return !q.IsOfWorker && !q.IsHandshake && (!q.isOfSQLite() || q.IsInTransaction)
 }
 
 // runRace holds the first step at a request until the second has ended or is blocked. It returns nil if the request has not come.

@@ -66,8 +66,6 @@ type Checks interface {
 	Waive(invariants []string, pair *history.Pair)
 	// IsUndamaged reports whether the invariants hold once the workers are done. If not, the history has the evidence.
 	IsUndamaged(ctx context.Context) bool
-	// HasNoDuplicate is the same for the objects at providers.
-	HasNoDuplicate(ctx context.Context) bool
 	// Recovers is the same for the liveness check.
 	Recovers(ctx context.Context) bool
 	// FindExit reports whether a node is down, and whether nothing permits that.
@@ -121,9 +119,11 @@ type Change struct {
 	Transaction string
 	// IsOfWorker is set if a node that serves no clients has made it.
 	IsOfWorker bool
+	// ShowsReads is set if TakeSources has the reads of its table.
+	ShowsReads bool
 }
 
-// Request is a request between two roles.
+// Request is a request between two roles, or a step of a transaction of SQLite.
 type Request struct {
 	race.Request
 	Sent time.Duration
@@ -150,7 +150,7 @@ type Config struct {
 	Operations []application.Operation
 	Pairs      []history.Pair
 
-	// ComparesRows is false if there is no database to read.
+	// ComparesRows is false if there is no store to read.
 	ComparesRows bool
 	// IsStrict lets each difference fail, and not only damage.
 	IsStrict      bool
@@ -174,6 +174,8 @@ type Problem struct {
 
 	// Effect is nil if the rows show no damage.
 	Effect *history.Effect
+	// Duplicate is set if the only damage is a second object at a provider. It has a signature of its own.
+	Duplicate *history.Repeat
 	// Broken has the invariants that the try has broken.
 	Broken map[string]Evaluation
 	// Race is set if the try was one.
@@ -188,6 +190,9 @@ type Result struct {
 	Planned, Tried []string
 	// Left counts the plans that have not run.
 	Left int
+	// Untested is as in history.Sweep, and Rest estimates the time for it.
+	Untested []string
+	Rest     time.Duration
 	// HasEnded is set if the cycle should run no further round, because it has failed or its cluster is of no use.
 	HasEnded bool
 }

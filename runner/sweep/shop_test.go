@@ -156,16 +156,15 @@ func (s *shop) Restart(context.Context) bool {
 	return true
 }
 
-func (s *shop) Elapsed() time.Duration              { return time.Since(s.began) }
-func (s *shop) FindExit() (isDown, isCrash bool)    { return s.isDown, s.isDown }
-func (s *shop) HasNoDuplicate(context.Context) bool { return true }
-func (s *shop) Rotation() (int, func() bool)        { return 1, nil }
-func (s *shop) TakeSources() []string               { return nil }
-func (s *shop) Suspect(history.Effect)              {}
-func (s *shop) Clear(string, bool)                  {}
-func (s *shop) Waive([]string, *history.Pair)       {}
-func (s *shop) ExcuseUser(int)                      {}
-func (s *shop) Plan(int)                            {}
+func (s *shop) Elapsed() time.Duration           { return time.Since(s.began) }
+func (s *shop) FindExit() (isDown, isCrash bool) { return s.isDown, s.isDown }
+func (s *shop) Rotation() (int, func() bool)     { return 1, nil }
+func (s *shop) TakeSources() []string            { return nil }
+func (s *shop) Suspect(history.Effect)           {}
+func (s *shop) Clear(string, bool)               {}
+func (s *shop) Waive([]string, *history.Pair)    {}
+func (s *shop) ExcuseUser(int)                   {}
+func (s *shop) Plan(int)                         {}
 
 // found returns the problems, as in "drop_acks at INSERT INTO orders: done twice".
 func (s *shop) found() string {

@@ -34,6 +34,7 @@ type stage struct {
 	subjects map[string]*subject
 	pairs    map[history.Pair]*pair
 	runs     int
+	plansRun int
 
 	user, spareUser int
 	isWarm          map[warmth]bool
@@ -95,6 +96,7 @@ func Search(ctx context.Context, service Service, c Config, order *Order) (Resul
 	s.result.Planned = each.Unique(each.Map(plans, func(p *plan) string { return p.target }))
 	s.queue = order.sorted(plans)
 	s.Plan(len(plans))
+	s.result.Untested = each.Without(each.Unique(each.Map(s.queue, func(p *plan) string { return p.need })), []string{""})
 	return s.run(ctx)
 }
 
@@ -126,7 +128,7 @@ func (s *stage) run(ctx context.Context) (Result, error) {
 		s.review(ctx)
 		switch {
 		case !s.goesOn(ctx):
-		case s.mayBeginTry():
+		case s.mayBeginTry() && !s.delaysKill(ctx, s.queue[0]):
 			next := s.queue[0]
 			s.queue = s.queue[1:]
 			s.keepPace(ctx)
@@ -188,8 +190,24 @@ func (s *stage) finish(ctx context.Context) (Result, error) {
 			}
 		}
 	}
+	s.estimateRest()
 	s.result.Left = each.Count(s.queue, func(p *plan) bool { return p.original == nil })
 	return s.result, s.err
+}
+
+// meetNeed follows a plan that has run. If its request has not come, that was no part of each run.
+func (s *stage) meetNeed(p *plan) {
+	s.plansRun++
+	s.result.Untested = each.Without(s.result.Untested, []string{p.need})
+}
+
+// estimateRest extrapolates the time so far to the last plan that a PASS needs.
+func (s *stage) estimateRest() {
+	for i, p := range s.queue {
+		if slices.Contains(s.result.Untested, p.need) {
+			s.result.Rest = (s.Elapsed() - s.learnedAt) / time.Duration(max(1, s.plansRun)) * time.Duration(i+1)
+		}
+	}
 }
 
 func sourceName(table string) string { return sqlstate.Object{Table: table}.SourceName() }

@@ -68,12 +68,13 @@ func (s *stage) try(ctx context.Context, p *plan) {
 		s.skip(p)
 		return
 	}
-	if p.isLate {
+	if p.isLate || Kills(p.Fault) {
 		s.awaitWorkers(ctx)
 	}
 	s.clearLast()
 	before := s.evaluateIf(ctx, s.isProof(p) && s.compares(o))
 	tries, hasHit := s.disturb(ctx, p, o)
+	s.meetNeed(p)
 	if !hasHit {
 		s.skip(p)
 	}
@@ -83,9 +84,12 @@ func (s *stage) try(ctx context.Context, p *plan) {
 	last := tries[len(tries)-1]
 	if hasHit {
 		s.begin(tries...)
+		if Kills(p.Fault) && !s.restartCaller(ctx, tries) {
+			return
+		}
 		last.broken = s.brokenSince(ctx, before, tries[0].began)
 	}
-	if last.last().Code == 0 && last.sawError || p.isLate {
+	if (last.last().Code == 0 && last.sawError || p.isLate) && !Kills(p.Fault) {
 		wait.Sleep(ctx, exitDelay/time.Duration(1+countIf(p.isLate)))
 	}
 	if s.handleExit(ctx) {
@@ -125,6 +129,9 @@ func (s *stage) disturb(ctx context.Context, p *plan, o *subject) (tries []*try,
 		}
 		t.sawError = !t.isAcknowledged()
 		tries = append(tries, t)
+		if Kills(p.Fault) && t.sawError && !t.isDeclined() { // The client may learn of the kill before its fault has the evidence.
+			wait.For(ctx, active.Healed())
+		}
 		isSure := s.order != nil && !o.isMixed()
 		if isSure && !p.isLate && !active.HasHit() {
 			break
@@ -196,7 +203,7 @@ func (s *stage) retryTry(ctx context.Context, t *try) {
 	s.Waive(s.lastinglyBroken(ctx, before, t.began), nil)
 }
 
-// follow sends the undisturbed operations after a try, and asks the judges that cannot look back.
+// follow sends the undisturbed operations after a try, and asks the invariants, which cannot look back.
 func (s *stage) follow(ctx context.Context, t *try) {
 	o := t.subject
 	s.awaitAnonymousWork(ctx, o, t.run, t.plan.isLate || t.retries > 0 || s.order == nil)
@@ -213,14 +220,14 @@ func (s *stage) follow(ctx context.Context, t *try) {
 	if isSuspect {
 		s.repeatIfNew(t, differences)
 	}
-	s.askOtherJudges(ctx, t, isSuspect)
+	s.askInvariants(ctx, t, isSuspect)
 }
 
-// askOtherJudges ends the stage if one of them has seen a failure. An invariant stays broken, so it cannot judge beside damage.
-func (s *stage) askOtherJudges(ctx context.Context, t *try, isSuspect bool) {
+// askInvariants ends the stage if one is broken. It stays so, and therefore cannot judge beside damage.
+func (s *stage) askInvariants(ctx context.Context, t *try, isSuspect bool) {
 	s.hasSuspect = s.hasSuspect || isSuspect
 	needsInvariants := (t.subject.isUnseen || !s.compares(t.subject)) && !s.hasSuspect
-	if s.goesOn(ctx) && (needsInvariants && !s.IsUndamaged(ctx) || !s.HasNoDuplicate(ctx)) && !s.handleExit(ctx) {
+	if s.goesOn(ctx) && needsInvariants && !s.IsUndamaged(ctx) && !s.handleExit(ctx) {
 		s.result.HasEnded = true
 	}
 }

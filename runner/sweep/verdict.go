@@ -23,7 +23,7 @@ const (
 // verdict is the state of a try on its way to a result.
 type verdict struct {
 	isReviewed, isJudged bool
-	// notBefore is set while it waits for the late work of its witnesses.
+	// notBefore is set while it waits for the late work of its witnesses, or after a restart.
 	notBefore time.Duration
 	witnesses map[*subject][]*run
 
@@ -108,7 +108,7 @@ func (s *stage) judge(ctx context.Context, t *try) {
 	s.unjudged = slices.DeleteFunc(s.unjudged, func(other *try) bool { return other == t })
 	t.verdict.isJudged = true
 	t.verdict.damage = s.failing(differences)
-	s.result.Database.Compared += countIf(s.compares(t.subject))
+	s.result.Database.Compared += countIf(s.compares(t.subject) && len(t.subject.runs[0].changes) > 0)
 	switch {
 	case original != nil && !s.confirms(ctx, t, original):
 		for _, d := range original.verdict.damage {
@@ -239,6 +239,7 @@ func (s *stage) judgeUser(ctx context.Context, t *try) {
 func (s *stage) report(ctx context.Context, t *try, differences []rows.Difference) {
 	p := t.problem()
 	p.Effect = new(s.effectOf(t, differences))
+	p.Duplicate = s.duplicateOf(t, *p.Effect)
 	p.Broken = s.stillBroken(ctx, t, metrics.SignatureOfEffect(*p.Effect))
 	s.conclude(ctx, t, p)
 }

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/hook/sqlitecalls"
 	"chaosctl/internal/linux/procs"
 	"chaosctl/internal/linux/seccomp"
 )
@@ -25,6 +26,8 @@ type Options struct {
 	Dir     string   // has the folders of the nodes, which really change
 	Folder  string   // of the description; empty for a system in Go, which only gets its own /tmp
 	Allowed []string // paths, texts for which IsAddress holds, and AllowAll
+	// WatchesSQLite adds the calls of its transactions to the filter.
+	WatchesSQLite bool
 
 	// Outside, IsOwn and IsOwnProcess are those of Reach. Only a sandbox has an Outside.
 	Outside      Outside
@@ -49,6 +52,7 @@ type Cluster struct {
 	isRequired bool     // without the filter, a process would reach the host
 	unfiltered sync.Map // the commands that start on the free thread
 	files      hostFiles
+	sqlite     *sqlitecalls.Watcher // nil unless it is watched
 
 	mu    sync.Mutex // guards the use of guard
 	guard *guard
@@ -92,6 +96,10 @@ func NewCluster(o Options) (*Cluster, error) {
 	c.matches = append(c.files.matches(), connectionCalls()...)
 	if o.Outside == nil {
 		c.matches = append(c.matches, datagramCalls()...)
+	}
+	if o.WatchesSQLite {
+		c.sqlite = &sqlitecalls.Watcher{}
+		c.matches = append(c.matches, sqlitecalls.Matches()...)
 	}
 	if err := c.startFilter(); err != nil && c.isRequired {
 		return nil, errors.Join(Unconfined(errors.Join(copyErr, err)), c.Close())
@@ -166,6 +174,9 @@ func (c *Cluster) Decide(call seccomp.Call) seccomp.Decision {
 	if !slices.ContainsFunc(c.matches, func(m seccomp.Match) bool { return m.Selects(call) }) {
 		return seccomp.Decision{}
 	}
+	if call.Number == unix.SYS_FCNTL || call.Number == unix.SYS_PWRITE64 {
+		return c.sqlite.Decide(call)
+	}
 	if !isSocketCall(call.Number) || call.Number == unix.SYS_BIND { // it may also create a file
 		if decision := c.files.decide(call); decision.IsFinal() || call.Number != unix.SYS_BIND {
 			return decision
@@ -175,6 +186,9 @@ func (c *Cluster) Decide(call seccomp.Call) seccomp.Decision {
 	defer c.mu.Unlock()
 	return c.guard.decide(call)
 }
+
+// SQLite is for sqlitecalls.Of.
+func (c *Cluster) SQLite() *sqlitecalls.Watcher { return c.sqlite }
 
 // Resolve answers a query for a name that no node has. It returns no address unless the user has allowed a server by its name.
 func (c *Cluster) Resolve(name string) []netip.Addr { return c.guard.resolve(name) }

@@ -153,6 +153,12 @@ func InTree(root, pid int) bool {
 	return ok
 }
 
+// HasThread reports whether a thread belongs to a process.
+func HasThread(pid, thread int) bool {
+	_, err := os.Stat(dirOf(pid) + "/task/" + strconv.Itoa(thread))
+	return err == nil
+}
+
 // HasVariable reports whether a process was started with an entry NAME=VALUE in its environment.
 func HasVariable(pid int, entry string) bool {
 	text, _ := os.ReadFile(dirOf(pid) + "/environ") // it may have ended, or belong to another user

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"chaosctl/cluster/feed"
 	"chaosctl/internal/stdlib/each"
 )
 
@@ -45,6 +46,7 @@ type Baseline struct {
 
 	// These hold every write, also one that a later one has replaced.
 	tables     map[string]bool
+	classes    map[string]feed.Class
 	inserts    map[string]int // It has the most of one run, by table.
 	isUpdated  map[column]bool
 	isOfWorker map[string]bool // It is set for a table with late changes.
@@ -68,7 +70,7 @@ func Learn(runs [][]Change, others ...*Baseline) *Baseline {
 	b := &Baseline{
 		tables: map[string]bool{}, inserts: map[string]int{}, isUpdated: map[column]bool{}, values: map[column]map[string]bool{},
 		isMasked: map[site]bool{}, isOptional: map[site]bool{}, isIrregular: map[column]bool{}, cursors: map[column]float64{},
-		isVarying: map[site]bool{}, needsRow: map[site]bool{}, isOfWorker: map[string]bool{},
+		isVarying: map[site]bool{}, needsRow: map[site]bool{}, isOfWorker: map[string]bool{}, classes: map[string]feed.Class{},
 	}
 	for _, other := range others {
 		maps.Copy(b.isMasked, other.isMasked)
@@ -91,6 +93,7 @@ func Learn(runs [][]Change, others ...*Baseline) *Baseline {
 func (b *Baseline) addWrites(changes []Change) {
 	for _, c := range changes {
 		b.tables[c.Table] = true
+		b.classes[c.Table] = c.Class
 		b.isOfWorker[c.Table] = b.isOfWorker[c.Table] || c.IsLate
 		b.inserts[c.Table] = max(b.inserts[c.Table], countInserts(changes, c.Table))
 		for _, name := range c.written() {

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"chaosctl/cluster/feed"
 	"chaosctl/internal/stdlib/each"
 )
 
@@ -27,6 +28,7 @@ type Change struct {
 	OldID, NewID string
 	// Old is nil for an insert, and New for a deletion.
 	Old, New Row
+	Class    feed.Class
 
 	// Step is that of its operation, from 0. A late change has come after the response, and has none.
 	Step   int

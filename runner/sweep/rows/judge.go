@@ -6,17 +6,18 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/cluster/feed"
 	"chaosctl/cluster/sqlstate"
 )
 
 // logTable is the only list of names. It excuses extra rows, and never a missing one.
-var logTable = regexp.MustCompile(`(^|[_.])(log|audit\w*|activity|activities|history|histories|event|visit|attempt|trail)s?($|[_.])`)
+var logTable = regexp.MustCompile(`(^|[_.: ])(log|audit\w*|activity|activities|history|histories|event|visit|attempt|trail)s?($|[_.:])`)
 
 // The excuses. A difference with one of them is listed, and fails only with all_or_nothing: true.
 const (
 	isReaction = "a reaction"
 	isCanceled = "canceled by the application"
-	isLog      = "a log"
+	isLog      = "a log or a message"
 	isLock     = "a lock"
 	isUnshown  = "never shown"
 	isOnlyTime = "only a time"
@@ -46,7 +47,7 @@ type Try struct {
 func Judge(t Try) []Difference {
 	j := judge{Try: t, ownRows: map[rowID]bool{}}
 	for _, c := range t.Changes {
-		if c.Action() == Insert {
+		if c.Action() == Insert && c.Class == feed.Stored {
 			j.ownRows[rowID{c.Table, c.NewID}] = true
 		}
 	}
@@ -71,7 +72,7 @@ func Damage(all []Difference) []Difference {
 
 type judge struct {
 	Try
-	ownRows map[rowID]bool
+	ownRows map[rowID]bool // A mark can cancel these.
 	marks   map[column]bool
 }
 
@@ -206,6 +207,7 @@ func (j judge) excuse(d Difference) string {
 	case isNewRow && j.Usual.inserts[d.Table] == 0, d.How == Extra && !j.Usual.tables[d.Table],
 		d.How == Extra && d.Action == Update && !j.Usual.isUpdated[at]:
 		return isReaction
+	case j.Usual.classes[d.Table] == feed.Object:
 	case j.marks[at] && !j.Usual.isUpdated[at], isNewRow && j.isMarked(d.Table), isNewRow && j.SawError && len(j.marks) > 0:
 		return isReaction
 	case isNewRow && j.Usual.isLog(d.Table):
@@ -247,8 +249,9 @@ func (j judge) isMarked(table string) bool {
 	return false
 }
 
-// isLog requires other work beside the table, because an operation may have no other purpose than to record an event.
+// isLog requires other work beside the table, because an operation may have no other purpose than to record an event. A second
+// message counts as an entry of a log.
 func (b *Baseline) isLog(table string) bool {
 	hasLogName := logTable.MatchString(sqlstate.SnakeCase(table)) && !sqlstate.Object{Table: table}.SuggestsLedger()
-	return hasLogName && len(b.tables) > 1
+	return hasLogName && len(b.tables) > 1 && b.classes[table] == feed.Stored || b.classes[table] == feed.Message
 }

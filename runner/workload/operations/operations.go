@@ -66,7 +66,7 @@ func start(env load.Env) (load.Workload, error) {
 		IsRead:   func(index int) bool { return w.draw(w.all, w.namespace, index).isRead },
 	}
 	all.BeginOperation = w.beginOperation
-	all.BeginAgain = w.beginAgain
+	all.BeginRetry = w.beginRetry
 	if _, followsCues := app.(application.Pairer); followsCues {
 		all.BeginCued = w.beginCued
 	}
@@ -113,14 +113,9 @@ func (w *workload) beginOperation(name string, c load.Call) load.Request {
 	return w.request(w.draw(w.named(name), w.namespace, c.Index))
 }
 
-// beginAgain is Workload.BeginAgain. Its retry comes on top of those of the description, which end once it is acknowledged.
-func (w *workload) beginAgain(earlier history.Operation, c load.Call, isRetry bool) load.Request {
+// beginRetry is Workload.BeginRetry. Its retry comes on top of those of the description, which end once it is acknowledged.
+func (w *workload) beginRetry(earlier history.Operation) load.Request {
 	a := w.begun[earlier.Key]
-	if !isRetry {
-		again := w.draw(w.named(a.Name), w.namespace, c.Index)
-		again.Seed = a.Seed
-		return w.request(again)
-	}
 	hasKey := func(other attempt) bool { return other.Key == a.Key }
 	w.waiting = slices.DeleteFunc(w.waiting, hasKey)
 	w.due = slices.DeleteFunc(w.due, hasKey)

@@ -1,4 +1,4 @@
-package providers
+package providerfeed
 
 import (
 	"encoding/json"

@@ -1,6 +1,8 @@
-package providers
+package providerfeed
 
 import (
+	"cmp"
+
 	"chaosctl/faults/proxy"
 	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/history"
@@ -12,7 +14,7 @@ func Kept(requests, later []proxy.Transcript, provider string) int {
 	var ids []string
 	for _, t := range requests {
 		if e, isChange := effectOf(t, provider); isChange && e.kind == history.RepeatedObject && e.id != "" {
-			ids = each.AppendNew(ids, e.id)
+			ids = each.AppendNew(ids, cmp.Or(e.retryKey, e.id))
 		}
 	}
 	for _, t := range later {

@@ -1,4 +1,4 @@
-package providers
+package providerfeed
 
 import (
 	"bufio"
@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"io"
 	"net/http"
+	"net/url"
 	"regexp"
 	"strings"
 
@@ -19,20 +20,22 @@ import (
 // maxBody limits a body after its decompression.
 const maxBody = 1 << 20
 
-const compensations = `refund(s|ed)?|cancel\w*|void(s|ed)?|revers\w+|revert|undo|rollback|compensat\w+`
+const deletions = `revoke|release|delete|remove`
 
-// Names decide where the responses cannot: a login and a search may each get a new id, as a charge does. These patterns match the
-// result of wordsOf for the last part of a route.
+// The last part of a route decides where the responses cannot: a search may get a new id, as a charge does. These patterns match the
+// result of wordsOf.
 var (
+	// A query leaves nothing. That includes a login, telemetry, and the answer of a model.
 	queryWords = anyWord(`search(es)?|query|queries|lookups?|look up|find|get|list|fetch|read|describe|status|check|validat\w+|verif\w+|` +
 		`calculat\w+|estimates?|quotes?|rates|previews?|scores?|evaluate|predict\w*|recommend\w*|suggest\w*|autocomplete|geocode|translate|` +
-		`completions|embeddings|moderations|receive|poll|pull|dequeue|claim|next`)
-	loginWords     = anyWord(`log ?(in|on)|sign ?in|auth|authenticat\w+|oauth|tokens?|sessions?|refresh|introspect|nonces?|challenges?`)
-	telemetryWords = anyWord(`logs?|metrics?|traces?|spans?|track|telemetry|analytics|envelope|heartbeats?|pings?`)
-	messageWords   = anyWord(`e?mails?|sendmail|mailer|smtp|events?|publish|enqueue|queues?|topics?|put records?|sqs|sns`)
-	undoWords      = anyWord(compensations + `|revoke|release|delete|remove`)
-	// compensationWords may stand for any route of their provider, whereas the other ones concern only their own kind of object.
-	compensationWords = anyWord(compensations)
+		`completions|responses|embeddings|moderations|receive|poll|pull|dequeue|next|log ?(in|on)|sign ?in|auth|authenticat\w+|oauth|tokens?|` +
+		`refresh|introspect|logs?|metrics?|traces?|spans?|track|telemetry|analytics|envelope|heartbeats?|pings?`)
+	// A second message does little harm, and neither does a second session.
+	messageWords  = anyWord(`e?mails?|sendmail|mailer|smtp|sms|messages?|sessions?|notif\w+|push|events?|publish|enqueue|queues?|topics?|put records?|sqs|sns`)
+	undoWords     = anyWord(`refund(s|ed)?|cancel\w*|void(s|ed)?|revers\w+|revert|undo|rollback|compensat\w+|` + deletions)
+	deletionWords = anyWord(deletions)
+
+	idempotencyKey = regexp.MustCompile(`(?i)idempoten|^paypal-request-id$`)
 
 	word       = regexp.MustCompile(`[A-Z]?[a-z]+|[A-Z]+`)
 	token      = regexp.MustCompile(`[\w.-]+`)
@@ -57,6 +60,8 @@ type effect struct {
 	kind        history.RepeatKind // empty if it creates nothing
 	id          string             // of what it has created, now or earlier; empty if that is unknown
 	method      string             // in the body, as in JSON-RPC or GraphQL
+	retryKey    string             // its idempotency key, if any
+	request     any                // its body, as far as that has fields
 	fingerprint string             // of the request without its headers
 	action      string             // the words of its method, or of the last named part of its route
 	isUndo      bool
@@ -79,13 +84,12 @@ func effectOf(t proxy.Transcript, provider string) (_ effect, isChange bool) {
 		path := strings.TrimRight(strings.TrimPrefix(t.Name, x.request.Method), "/*")
 		action = wordsOf(path[strings.LastIndex(path, "/")+1:])
 	}
-	isHarmless := isQuery || queryWords.MatchString(action) || loginWords.MatchString(action) || telemetryWords.MatchString(action)
-	if isHarmless || hasFailed(result) || x.grantsAccess(result) {
+	if isQuery || queryWords.MatchString(action) || hasFailed(result) || x.grantsAccess(result) {
 		return effect{}, false
 	}
 	text := x.request.RequestURI + " " + string(x.input)
 	sum := sha256.Sum256([]byte(text))
-	e := effect{method: method, action: action, fingerprint: string(sum[:])}
+	e := effect{method: method, action: action, fingerprint: string(sum[:]), request: x.fields, retryKey: x.retryKey()}
 	e.isUndo = x.request.Method == http.MethodDelete || undoWords.MatchString(action)
 	if e.isUndo || undoWords.MatchString(wordsOf(text)) { // as in {"status": "canceled"}
 		e.mayUndo = token.FindAllString(text, -1)
@@ -103,7 +107,7 @@ type exchange struct {
 	request       *http.Request
 	response      *http.Response
 	input, output []byte         // the bodies
-	fields        map[string]any // of a request in JSON
+	fields        map[string]any // of a request in JSON, or of a form
 }
 
 func readExchange(t proxy.Transcript) (x exchange, isAccepted bool) {
@@ -117,7 +121,29 @@ func readExchange(t proxy.Transcript) (x exchange, isAccepted bool) {
 	x.input = readBody(x.request.Body, x.request.Header)
 	x.output = readBody(x.response.Body, x.response.Header)
 	x.fields, _ = decode(x.input).(map[string]any)
+	if x.fields == nil && strings.HasPrefix(x.request.Header.Get("Content-Type"), "application/x-www-form-urlencoded") {
+		x.fields = map[string]any{}
+		form, _ := url.ParseQuery(string(x.input)) // It keeps the fields that are in order.
+		for name := range form {
+			x.fields[name] = form.Get(name)
+		}
+	}
 	return x, x.response.StatusCode < http.StatusMultipleChoices
+}
+
+// retryKey returns the idempotency key in the headers or in the body, or "".
+func (x exchange) retryKey() (key string) {
+	for name := range x.request.Header {
+		if idempotencyKey.MatchString(name) {
+			key = max(key, x.request.Header.Get(name))
+		}
+	}
+	for name, value := range x.fields {
+		if idempotencyKey.MatchString(name) {
+			key = max(key, scalar(value))
+		}
+	}
+	return key
 }
 
 // readBody returns as much as a transcript has.

@@ -1,0 +1,179 @@
+// Package sqlitecalls sees the transactions of SQLite in the system calls of a cluster. No proxy can, since SQLite runs inside its
+// application. Its locks are at fixed offsets, so they also show which files are databases.
+//
+// Suppose that a node updates a row of shop.db in WAL mode. It locks byte 120 of shop.db-shm, which is the Begin of its transaction. It
+// then writes the 24-byte header of a frame to shop.db-wal, which is its Commit, and unlocks byte 120, which is its End. With a rollback
+// journal, the same three steps are locks on shop.db itself: the reserved byte, the pending byte, and the release of both.
+package sqlitecalls
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+
+	"chaosctl/cluster"
+	"chaosctl/cluster/hook/filecall"
+	"chaosctl/internal/linux/seccomp"
+)
+
+// These are fixed by the file format of SQLite.
+const (
+	walWriteByte    = 120
+	pendingByte     = 1 << 30
+	reservedByte    = pendingByte + 1
+	frameHeaderSize = 24
+)
+
+// Step is a moment in a transaction that writes. The steps are the first words of the names of requests.
+type Step string
+
+// The steps.
+const (
+	// Begin asks for the write lock. It comes again while another transaction has that.
+	Begin Step = "BEGIN"
+	// Commit precedes the first change of the database's content.
+	Commit Step = "COMMIT"
+	// End follows a Commit, and precedes the release of the lock.
+	End Step = "END"
+)
+
+// Event is a step whose thread waits.
+type Event struct {
+	Step   Step
+	Thread int
+	// Path is that of the database, as the thread sees it.
+	Path string
+}
+
+// Follower sees an event, and returns the error that its call gets, or 0. All processes of the cluster may have to wait for it.
+type Follower func(Event) syscall.Errno
+
+// Watcher decides the calls of one cluster. Its zero value is ready for use.
+type Watcher struct {
+	mu        sync.Mutex
+	followers []*Follower
+	// reached has the last step of each open transaction, by its database. Only one at a time can have the lock.
+	reached map[string]Step
+}
+
+// Of returns the watcher of the newest cluster of a server, or nil if its calls are not filtered.
+func Of(s cluster.Server) *Watcher {
+	if host, hasWatcher := cluster.FactsOf(s).Confinement.(interface{ SQLite() *Watcher }); hasWatcher {
+		return host.SQLite()
+	}
+	return nil
+}
+
+// Matches returns the calls that Decide must see.
+func Matches() []seccomp.Match {
+	return []seccomp.Match{
+		{Number: unix.SYS_FCNTL, Argument: 1, Equals: unix.F_SETLK},
+		{Number: unix.SYS_FCNTL, Argument: 1, Equals: unix.F_OFD_SETLK},
+		{Number: unix.SYS_PWRITE64, Argument: 2, Equals: frameHeaderSize},
+	}
+}
+
+// HasSeenDatabase reports whether any process has begun to write to one. The receiver may be nil.
+func (w *Watcher) HasSeenDatabase() bool {
+	if w == nil {
+		return false
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.reached != nil
+}
+
+// Follow adds a follower, which sees each event after the earlier ones, unless they have failed it.
+func (w *Watcher) Follow(f Follower) (stop func()) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.followers = append(slices.Clip(w.followers), &f)
+	return func() {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.followers = slices.DeleteFunc(slices.Clone(w.followers), func(other *Follower) bool { return other == &f })
+	}
+}
+
+// Decide takes a call that one of Matches selects.
+func (w *Watcher) Decide(call seccomp.Call) seccomp.Decision {
+	e, isStep := decode(call)
+	if !isStep {
+		return seccomp.Decision{}
+	}
+	for _, follow := range w.advance(e, call.Number == unix.SYS_PWRITE64) {
+		if errno := (*follow)(e); errno != 0 {
+			return seccomp.Decision{Errno: errno}
+		}
+	}
+	return seccomp.Decision{}
+}
+
+// advance returns the followers, unless the call only looks like a step. A commit writes many frames, and the last connection to a
+// database in WAL mode takes the pending byte when it closes.
+func (w *Watcher) advance(e Event, isFrame bool) []*Follower {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	last := w.reached[e.Path]
+	switch {
+	case e.Step == Begin && last == Commit: // It waits for another transaction.
+		return w.followers
+	case e.Step == Commit && (last == Commit || last != Begin && !isFrame):
+		return nil
+	case w.reached == nil:
+		w.reached = map[string]Step{}
+	}
+	w.reached[e.Path] = e.Step
+	if e.Step == End && last != Commit {
+		return nil
+	}
+	return w.followers
+}
+
+func decode(call seccomp.Call) (_ Event, isStep bool) {
+	step, suffix := Commit, "-wal"
+	if call.Number == unix.SYS_FCNTL {
+		step, suffix = stepOfLock(call)
+	}
+	if step == "" {
+		return Event{}, false
+	}
+	file, err := os.Readlink(fmt.Sprintf("/proc/%d/fd/%d", call.PID, int32(call.Args[0])))
+	path, isOfDatabase := strings.CutSuffix(file, suffix)
+	// SQLite removes its temporary databases as soon as they are open.
+	return Event{Step: step, Thread: call.PID, Path: path}, err == nil && isOfDatabase && !strings.HasSuffix(file, " (deleted)")
+}
+
+// stepOfLock returns the step of a call of fcntl or "", and the end of the name that its file must have.
+func stepOfLock(call seccomp.Call) (_ Step, suffix string) {
+	var lock struct {
+		Type, Whence  int16
+		_             int32
+		Start, Length int64
+	}
+	memory := filecall.ReadMemory(call.PID, call.Args[2], binary.Size(lock))
+	if binary.Read(bytes.NewReader(memory), binary.NativeEndian, &lock) != nil {
+		return "", ""
+	}
+	type action struct{ kind, start, length int64 }
+	switch (action{int64(lock.Type), lock.Start, lock.Length}) {
+	case action{unix.F_WRLCK, walWriteByte, 1}:
+		return Begin, "-shm"
+	case action{unix.F_UNLCK, walWriteByte, 1}:
+		return End, "-shm"
+	case action{unix.F_WRLCK, reservedByte, 1}:
+		return Begin, ""
+	case action{unix.F_WRLCK, pendingByte, 1}:
+		return Commit, ""
+	case action{unix.F_UNLCK, pendingByte, 2}:
+		return End, ""
+	}
+	return "", ""
+}

@@ -1,0 +1,121 @@
+package commit
+
+import (
+	"slices"
+	"sync"
+	"syscall"
+	"time"
+
+	"chaosctl/cluster/hook/sqlitecalls"
+	"chaosctl/cluster/lab"
+	"chaosctl/faults/proxy"
+	"chaosctl/internal/network/protocol"
+	"chaosctl/internal/stdlib/wait"
+	"chaosctl/metrics/history"
+)
+
+// Target is the nth request with some name that some nodes of a cluster make.
+type Target struct {
+	Watcher *sqlitecalls.Watcher
+	Runs    []lab.Process // by node
+	Nodes   []int
+	Request string // a pattern
+	Nth     int
+}
+
+// aim waits for a Target.
+type aim struct {
+	outcome proxy.Outcome
+	done    chan struct{} // It is closed at the hit, or by end.
+	stop    func()
+
+	mu      sync.Mutex
+	matches int
+	hit     *proxy.Hit
+	thread  int // that was hit
+}
+
+// arm calls a function at the hit, whose result is the error of that system call.
+func (t Target) arm(step sqlitecalls.Step, hit func() syscall.Errno) *aim {
+	a := &aim{done: make(chan struct{})}
+	a.stop = t.Watcher.Follow(func(e sqlitecalls.Event) syscall.Errno {
+		if e.Step != step || !protocol.Matches(t.Request, e.Request()) {
+			return 0
+		}
+		if node := e.Node(t.Runs); !slices.Contains(t.Nodes, node) || !a.claim(e, node, t.Nth) {
+			return 0
+		}
+		return hit()
+	})
+	return a
+}
+
+func (a *aim) claim(e sqlitecalls.Event, node, nth int) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.matches++
+	if a.matches != nth || wait.IsClosed(a.done) {
+		return false
+	}
+	a.hit = &proxy.Hit{Link: proxy.Link{From: node, To: node}, Request: e.Request(), At: time.Now()}
+	a.thread = e.Thread
+	close(a.done)
+	return true
+}
+
+func (a *aim) end() {
+	a.stop()
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if !wait.IsClosed(a.done) {
+		close(a.done)
+	}
+}
+
+// Hits lets the cycle record the request. It leads from a node to itself.
+func (a *aim) Hits() []proxy.Hit {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.hit == nil {
+		return nil
+	}
+	hit := *a.hit
+	hit.Outcome = a.outcome
+	return []proxy.Hit{hit}
+}
+
+func (a *aim) addEvidence(w *history.FaultWindow) {
+	hits := a.Hits()
+	if w.Facts == nil {
+		w.Facts = map[string]int64{}
+	}
+	w.Facts[history.RequestsHit] = int64(len(hits))
+	w.Effective = len(hits) > 0
+	if w.Effective {
+		w.Nodes = []int{hits[0].From}
+	} else {
+		w.Reason = "no such commit of SQLite has come"
+	}
+}
+
+// Hold keeps a transaction from its BEGIN until release is called, which returns its hit, if any.
+//
+// A thread that waited in its system call would keep a mutex of SQLite, which the other threads of its process need even to read. So it
+// learns instead that the lock is taken, as often as it asks. Its busy timeout then lets it sleep, just as beside another writer.
+func (t Target) Hold() (held <-chan struct{}, release func() []proxy.Hit) {
+	a := t.arm(sqlitecalls.Begin, func() syscall.Errno { return syscall.EAGAIN })
+	a.outcome = proxy.RequestRaced
+	stop := t.Watcher.Follow(func(e sqlitecalls.Event) syscall.Errno {
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		if e.Step == sqlitecalls.Begin && e.Thread == a.thread {
+			return syscall.EAGAIN
+		}
+		return 0
+	})
+	return a.done, func() []proxy.Hit {
+		stop()
+		a.end()
+		return a.Hits()
+	}
+}

@@ -1,0 +1,186 @@
+package cycle
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"time"
+
+	"chaosctl/cluster/feed"
+	"chaosctl/cluster/feed/sqlitefeed"
+	"chaosctl/cluster/hook/sqlitecalls"
+	"chaosctl/cluster/sqlstate"
+	"chaosctl/internal/input/opkey"
+	"chaosctl/internal/stdlib/each"
+	"chaosctl/metrics/history"
+	"chaosctl/runner/sweep"
+	"chaosctl/runner/sweep/rows"
+)
+
+// stores is the one state of an application: the rows of all its sources.
+type stores struct {
+	sources  []feed.Source // It is empty if no rows are compared.
+	sql      *sqlstate.Feed
+	isWanted bool // The description has not turned the comparison off.
+	isStrict bool
+	except   []string
+	keys     opkey.Finder
+
+	// isRead has the roles with a source. isWhole has those of them all of whose data are rows.
+	isRead, isWhole map[string]bool
+	// hasChanged has the roles that have changed a row, and hasStored is set once that was a row of the application's own.
+	hasChanged map[string]bool
+	hasStored  bool
+	taken      int
+	close      func()
+
+	// workers may do work after a response, and hosts has the role at each address that only one node has.
+	workers []int
+	hosts   map[string]string
+}
+
+// openStores begins to follow the rows of an application, and gives the history its comparison.
+func (c *chain) openStores(ctx context.Context) *stores {
+	s := &stores{
+		keys: opkey.NewFinder(c.rec.history.Namespace), isRead: map[string]bool{}, isWhole: map[string]bool{}, hasChanged: map[string]bool{},
+		workers: c.workerNodes(nil), hosts: c.rolesByHost(), close: func() {},
+	}
+	app, isApplication := c.plan.Server.(describedApplication)
+	if !isApplication || c.faults.attached != nil || c.work.load.workload.BeginCued == nil {
+		return s
+	}
+	databases := c.dialed(app.AllSQLServers(c.nodes.configs()))
+	s.workers = c.workerNodes(databases)
+	s.isWanted, s.isStrict, s.except = app.AllOrNothing()
+	if s.isWanted = s.isWanted && !c.plan.Policy.SkipsDatabase; !s.isWanted {
+		return s
+	}
+	s.close = func() { s.closeSources(c.plan.Sweep != nil && c.plan.Place.IsDisposable()) }
+	err := s.openServers(ctx, databases)
+	if watcher := sqlitecalls.Of(c.plan.Server); watcher.HasSeenDatabase() {
+		roleOf := func(e sqlitecalls.Event) (role string) {
+			if node := c.nodeOf(e); node >= 0 {
+				role = c.plan.System.Roles.Of(node).Name
+			}
+			return role
+		}
+		s.sources = append(s.sources, sqlitefeed.Open(watcher, roleOf, s.isExcepted))
+	}
+	if c.providers.source != nil {
+		s.sources = append(s.sources, c.providers.source.Follow())
+	}
+	if err == nil && len(s.sources) == 0 {
+		if !s.isStrict {
+			return s
+		}
+		err = errors.New("the application has no store that chaosctl can read")
+	}
+	c.rec.withHistory(func(h *history.History) {
+		h.Database = cmp.Or(h.Database, &history.Database{IsJudged: true, IsGuaranteed: s.isStrict, Except: s.except})
+		if err != nil {
+			h.Database.Problem = err.Error()
+		}
+	})
+	if err != nil {
+		s.closeSources(false)
+	}
+	return s
+}
+
+func (s *stores) openServers(ctx context.Context, databases []sqlstate.Server) (err error) {
+	if len(databases) > 0 {
+		if s.sql, err = sqlstate.OpenFeed(ctx, databases, s.except); err != nil {
+			return err
+		}
+		s.sources = append(s.sources, s.sql)
+	}
+	for _, d := range databases {
+		s.isRead[d.Role], s.isWhole[d.Role] = true, true
+	}
+	return nil
+}
+
+func (s *stores) isExcepted(table, column string) bool {
+	o := sqlstate.Object{Table: table}
+	if column != "" {
+		o.Kind, o.Name = sqlstate.KindColumn, column
+	}
+	return o.Matches(s.except)
+}
+
+// closeSources leaves the triggers in place if no later round and no later cycle can meet them.
+func (s *stores) closeSources(isLastUse bool) {
+	if s.sql != nil && isLastUse {
+		s.sql.Disconnect()
+	}
+	for _, source := range s.sources {
+		source.Close()
+	}
+	s.sources = nil
+	clear(s.isRead)
+}
+
+// rolesByHost finds none in a lab whose nodes share an address.
+func (s scope) rolesByHost() map[string]string {
+	hosts := each.Map(s.nodes.configs()[0].Addresses, func(address string) string {
+		host, _, err := net.SplitHostPort(address)
+		if err != nil {
+			return address
+		}
+		return host
+	})
+	roles := map[string]string{}
+	for node, host := range hosts {
+		if each.Count(hosts, func(other string) bool { return other == host }) == 1 {
+			roles[host] = s.plan.System.Roles.Of(node).Name
+		}
+	}
+	return roles
+}
+
+// TakeChanges implements sweep.Service.
+func (s *sweepStage) TakeChanges(ctx context.Context) (changes []sweep.Change, _ error) {
+	for _, source := range s.sources {
+		taken, err := source.Take(ctx)
+		for _, raw := range taken {
+			c, parseErr := s.parse(raw)
+			c.ShowsReads = source == feed.Source(s.sql)
+			err = cmp.Or(err, parseErr)
+			if raw.Class == feed.Stored || !s.isExcepted(raw.Table, "") {
+				changes = append(changes, c)
+			}
+		}
+		if err != nil {
+			s.closeSources(false)
+			return nil, err
+		}
+	}
+	return changes, nil
+}
+
+func (s *sweepStage) parse(raw feed.Change) (c sweep.Change, err error) {
+	s.taken++
+	role := cmp.Or(raw.Role, s.hosts[raw.Client])
+	s.hasChanged[role] = true
+	s.hasStored = s.hasStored || raw.Class == feed.Stored
+	c = sweep.Change{Key: -1, Transaction: cmp.Or(raw.Transaction, fmt.Sprint(s.taken)), IsOfWorker: s.isWorker(role)}
+	c.Table = s.plan.Redactor.Pattern(raw.Table)
+	c.Class = raw.Class
+	if raw.Old != nil {
+		c.Old, c.Key, err = rows.Parse(raw.Old, s.keys, time.Now())
+	}
+	if raw.New != nil && err == nil {
+		c.New, c.Key, err = rows.Parse(raw.New, s.keys, time.Now())
+	}
+	c.Identify(raw.Key)
+	return c, err
+}
+
+// isWorker reports whether a role is a client of others. A service that the application calls works within its step.
+func (s *sweepStage) isWorker(role string) bool {
+	nodes := s.plan.System.Roles.Members(role)
+	return len(nodes) > 0 && slices.Contains(s.workers, nodes[0]) && !slices.ContainsFunc(nodes, s.isCalled)
+}
