@@ -61,6 +61,10 @@ func (i Interruption) Condition() (before, after string) {
 		return "if", "is delivered, but gets an HTTP error"
 	case "kill":
 		return "if the caller is killed before the response to", ""
+	case "sqlite_kill":
+		return "if the caller is killed right after", ""
+	case "I/O error":
+		return "if", "gets an I/O error"
 	case "stop":
 		return "if the caller is stopped before the response to", ""
 	case "pause":

@@ -231,7 +231,8 @@ func (t tracer) exposed(task model.Task) (all []*history.Request, isBlind bool) 
 }
 
 // byFaults traces a symptom whose failed operations are unknown. That needs all suspects to have aimed at the same request. Wrong data
-// may come from any other operation or from the end of a caller, so under load or after a kill, it is left to trials.
+// may come from any other operation or from the end of a caller, so under load or after a kill, it is left to trials. The
+// comparison of rows knows its own try.
 func (t tracer) byFaults() Symptom {
 	s := t.symptom
 	interrupted := t.Interrupted(t.suspects)
@@ -239,7 +240,7 @@ func (t tracer) byFaults() Symptom {
 	others := unaimed(t.suspects)
 	isOfService := isCrash(s) || s.Checker == RecoveryTimeCheck || s.hasQuietRole()
 	isSoloWithoutRestart := t.isOneRound() && !harshness.EndsNodes(t.suspects[0])
-	isExact := isOfService || isSoloWithoutRestart
+	isExact := isOfService || isSoloWithoutRestart || t.isOneRound() && s.Checker == AllOrNothingCheck
 	if len(others) == 0 && len(t.names(hits)) == 1 && isExact {
 		last := hits[len(hits)-1]
 		hit := t.interruption(last, t.taskOf(last))

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"chaosctl/cluster/hook/sqlitecalls"
-	"chaosctl/cluster/lab"
 	"chaosctl/faults/proxy"
 	"chaosctl/internal/network/protocol"
 	"chaosctl/internal/stdlib/wait"
@@ -17,7 +16,6 @@ import (
 // Target is the nth request with some name that some nodes of a cluster make.
 type Target struct {
 	Watcher *sqlitecalls.Watcher
-	Runs    []lab.Process // by node
 	Nodes   []int
 	Request string // a pattern
 	Nth     int
@@ -25,9 +23,8 @@ type Target struct {
 
 // aim waits for a Target.
 type aim struct {
-	outcome proxy.Outcome
-	done    chan struct{} // It is closed at the hit, or by end.
-	stop    func()
+	done chan struct{} // It is closed at the hit, or by end.
+	stop func()
 
 	mu      sync.Mutex
 	matches int
@@ -36,28 +33,27 @@ type aim struct {
 }
 
 // arm calls a function at the hit, whose result is the error of that system call.
-func (t Target) arm(step sqlitecalls.Step, hit func() syscall.Errno) *aim {
+func (t Target) arm(step sqlitecalls.Step, outcome proxy.Outcome, hit func() syscall.Errno) *aim {
 	a := &aim{done: make(chan struct{})}
 	a.stop = t.Watcher.Follow(func(e sqlitecalls.Event) syscall.Errno {
-		if e.Step != step || !protocol.Matches(t.Request, e.Request()) {
+		matches := e.Step == step && protocol.Matches(t.Request, e.Request()) && slices.Contains(t.Nodes, e.Node)
+		if !matches || !a.claim(e, t.Nth, outcome) {
 			return 0
 		}
-		if node := e.Node(t.Runs); !slices.Contains(t.Nodes, node) || !a.claim(e, node, t.Nth) {
-			return 0
-		}
+		t.Watcher.LogOutcome(e, string(outcome))
 		return hit()
 	})
 	return a
 }
 
-func (a *aim) claim(e sqlitecalls.Event, node, nth int) bool {
+func (a *aim) claim(e sqlitecalls.Event, nth int, outcome proxy.Outcome) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.matches++
 	if a.matches != nth || wait.IsClosed(a.done) {
 		return false
 	}
-	a.hit = &proxy.Hit{Link: proxy.Link{From: node, To: node}, Request: e.Request(), At: time.Now()}
+	a.hit = &proxy.Hit{Link: proxy.Link{From: e.Node, To: e.Node}, Request: e.Request(), Outcome: outcome, At: time.Now()}
 	a.thread = e.Thread
 	close(a.done)
 	return true
@@ -79,9 +75,7 @@ func (a *aim) Hits() []proxy.Hit {
 	if a.hit == nil {
 		return nil
 	}
-	hit := *a.hit
-	hit.Outcome = a.outcome
-	return []proxy.Hit{hit}
+	return []proxy.Hit{*a.hit}
 }
 
 func (a *aim) addEvidence(w *history.FaultWindow) {
@@ -103,8 +97,7 @@ func (a *aim) addEvidence(w *history.FaultWindow) {
 // A thread that waited in its system call would keep a mutex of SQLite, which the other threads of its process need even to read. So it
 // learns instead that the lock is taken, as often as it asks. Its busy timeout then lets it sleep, just as beside another writer.
 func (t Target) Hold() (held <-chan struct{}, release func() []proxy.Hit) {
-	a := t.arm(sqlitecalls.Begin, func() syscall.Errno { return syscall.EAGAIN })
-	a.outcome = proxy.RequestRaced
+	a := t.arm(sqlitecalls.Begin, proxy.RequestRaced, func() syscall.Errno { return syscall.EAGAIN })
 	stop := t.Watcher.Follow(func(e sqlitecalls.Event) syscall.Errno {
 		a.mu.Lock()
 		defer a.mu.Unlock()

@@ -19,6 +19,8 @@ import (
 // KillName is that of the fault which ends its node.
 const KillName = "sqlite_kill"
 
+const ioError proxy.Outcome = "I/O error"
+
 // Kinds returns the faults.
 func Kinds() []fault.Kind {
 	failing := kind("sqlite_error", "let a commit of SQLite fail with an I/O error", false)
@@ -62,10 +64,9 @@ func (in injector) Inject(ctx context.Context, t fault.Target) (fault.Injection,
 		return nil, errors.New("the system calls of the nodes are not filtered, as with --allow all")
 	}
 	nodes := place.Candidates(t, in.nodes)
-	target := Target{Watcher: watcher, Runs: t.Nodes, Nodes: nodes, Request: in.request, Nth: in.nth}
+	target := Target{Watcher: watcher, Nodes: nodes, Request: in.request, Nth: in.nth}
 	if !in.kills {
-		a := target.arm(sqlitecalls.Commit, func() syscall.Errno { return syscall.EIO })
-		a.outcome = proxy.ServerError + " I/O error"
+		a := target.arm(sqlitecalls.Commit, ioError, func() syscall.Errno { return syscall.EIO })
 		timer := time.AfterFunc(in.wait, a.end)
 		return injection{t.Active(history.FaultWindow{Nodes: nodes}, func(_ context.Context, w *history.FaultWindow) error {
 			timer.Stop()
@@ -76,11 +77,10 @@ func (in injector) Inject(ctx context.Context, t fault.Target) (fault.Injection,
 	}
 	killed := make(chan struct{})
 	defer close(killed)
-	a := target.arm(sqlitecalls.End, func() syscall.Errno {
+	a := target.arm(sqlitecalls.End, proxy.ResponseHeld, func() syscall.Errno {
 		<-killed
 		return 0
 	})
-	a.outcome = proxy.ResponseHeld
 	t.Pacer.Release(1)
 	limited, cancel := context.WithTimeout(ctx, in.wait)
 	defer cancel()

@@ -6,10 +6,12 @@ import (
 	"time"
 
 	"chaosctl/cluster/hook/sqlitecalls"
+	"chaosctl/cluster/lab"
 	"chaosctl/faults/commit"
 	"chaosctl/faults/fault"
 	"chaosctl/faults/proxy"
 	"chaosctl/internal/network/silence"
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/profiler"
 	"chaosctl/runner/race"
@@ -20,7 +22,8 @@ import (
 type requestLog struct {
 	scope
 
-	proxy     *proxy.Proxy // nil if the cluster has none
+	proxy     *proxy.Proxy         // nil if the cluster has none
+	sqlite    *sqlitecalls.Watcher // nil if its calls are not filtered
 	logged    []proxy.Logged
 	isAwaited map[int]bool // by the position in logged
 }
@@ -49,12 +52,30 @@ func (l *requestLog) begin(ctx context.Context) {
 	if l.proxy != nil {
 		l.proxy.BeginLog()
 	}
+	if l.sqlite = sqlitecalls.Of(l.plan.Server); l.sqlite != nil {
+		l.sqlite.BeginLog(func() []lab.Process { return each.Map(l.nodes.all(), lab.Node.Process) })
+	}
+}
+
+// since returns the requests from some time on, in order. The steps of SQLite are requests from a node to itself.
+func (l *requestLog) since(since time.Time) (all []proxy.Logged) {
+	if l.proxy != nil {
+		all = l.proxy.LogSince(since)
+	}
+	for _, step := range l.sqlite.LogSince(since) {
+		all = append(all, proxy.Logged{
+			Link: proxy.Link{From: step.Node, To: step.Node}, Name: step.Request(), IsInTransaction: step.Step == sqlitecalls.Begin,
+			Sent: step.At, Ended: step.At, Response: history.ResponseOK, Outcome: proxy.Outcome(step.Outcome),
+		})
+	}
+	slices.SortStableFunc(all, func(a, b proxy.Logged) int { return a.Sent.Compare(b.Sent) })
+	return all
 }
 
 // end takes the log from the proxy. Call it before the nodes stop, which would cut their requests short.
 func (l *requestLog) end(ctx context.Context) {
+	l.logged = proxy.WithoutHandshakes(l.since(time.Time{}))
 	if l.proxy != nil {
-		l.logged = l.proxy.EndLog()
 		l.findAwaited(ctx)
 	}
 }
@@ -114,7 +135,7 @@ func (l *requestLog) hold(at race.Request) (held <-chan struct{}, release func()
 		if len(nodes) == 0 { // Without roles, each node serves.
 			nodes = l.plan.System.Roles.Serving(l.plan.Settings.Nodes)
 		}
-		held, end = commit.Target{Watcher: sqlitecalls.Of(l.plan.Server), Runs: l.runs(), Nodes: nodes, Request: at.Name, Nth: at.Nth}.Hold()
+		held, end = commit.Target{Watcher: l.sqlite, Nodes: nodes, Request: at.Name, Nth: at.Nth}.Hold()
 	} else {
 		held, end = l.holdAtProxy(at)
 	}

@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"chaosctl/cluster/hook/sqlitecalls"
 	"chaosctl/faults/fault"
 	"chaosctl/faults/proxy"
 	"chaosctl/internal/network/protocol"
@@ -43,7 +42,6 @@ type sweepStage struct {
 	bursts  *clients.Bursts
 	windows *windowRecorder
 	*stores
-	commits *commitLog
 
 	reports sync.WaitGroup
 
@@ -91,7 +89,7 @@ func (c *chain) search(ctx context.Context, bursts *clients.Bursts) error {
 
 // seesRequests reports whether there is anything at which a fault could aim.
 func (c *chain) seesRequests() bool {
-	return c.requests.proxy != nil || sqlitecalls.Of(c.plan.Server).HasSeenDatabase()
+	return c.requests.proxy != nil || c.requests.sqlite.HasSeenDatabase()
 }
 
 // runTries runs some rounds of the schedule for which isTry holds.
@@ -155,8 +153,6 @@ func (c *chain) sweep(ctx context.Context, bursts *clients.Bursts, run func(*swe
 	}
 	s.stores = c.openStores(ctx)
 	defer s.stores.close()
-	s.commits = c.logCommits()
-	defer s.commits.close()
 	config := s.configure()
 	result, err := run(s, config)
 	s.reports.Wait()

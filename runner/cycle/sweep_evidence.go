@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 
-	"chaosctl/cluster/hook/sqlitecalls"
 	"chaosctl/faults/proxy"
 	"chaosctl/internal/network/protocol"
 	"chaosctl/internal/stdlib/each"
@@ -63,7 +62,7 @@ func (s *sweepStage) uncompared() (unread []string) {
 	sends := func(node int) bool {
 		return slices.ContainsFunc(links, func(l proxy.Link) bool { return l.From == node })
 	}
-	hasLostSQLite := len(s.sources) == 0 && sqlitecalls.Of(s.plan.Server).HasSeenDatabase()
+	hasLostSQLite := len(s.sources) == 0 && s.requests.sqlite.HasSeenDatabase()
 	var written []int
 	for _, l := range links {
 		if to := roles.Of(l.To); !to.External && !roles.Of(l.From).CanReplace(to) && (!to.IsTested() || !s.hasChanged[to.Name] && !sends(l.To)) {

@@ -124,7 +124,7 @@ func (s *sweepStage) excerpt(own *plan, p sweep.Problem) *recorder {
 	}
 	addEvidence(h, p, true)
 	until := max(p.Ended, w.Healed)
-	logged := proxy.WithoutHandshakes(s.loggedSince(rec.started.Add(p.Began)))
+	logged := proxy.WithoutHandshakes(s.requests.since(rec.started.Add(p.Began)))
 	h.Requests = slices.DeleteFunc(s.requests.describe(logged), func(r history.Request) bool { return r.Sent > until })
 	return rec
 }

@@ -2,12 +2,8 @@ package cycle
 
 import (
 	"slices"
-	"sync"
-	"syscall"
 	"time"
 
-	"chaosctl/cluster/hook/sqlitecalls"
-	"chaosctl/cluster/lab"
 	"chaosctl/faults/proxy"
 	"chaosctl/internal/network/protocol"
 	"chaosctl/internal/stdlib/each"
@@ -28,7 +24,7 @@ func (s *sweepStage) TakeSources() []string {
 func (s *sweepStage) RequestsSince(since time.Duration) (all []sweep.Request) {
 	roles := s.plan.System.Roles
 	isCalled := map[int]bool{}
-	for _, l := range s.loggedSince(s.rec.started.Add(since)) {
+	for _, l := range s.requests.since(s.rec.started.Add(since)) {
 		from, to := roles.Of(l.From), roles.Of(l.To)
 		isLocal := l.From == l.To
 		if from.Trusted || from.CanReplace(to) && !isLocal {
@@ -56,16 +52,6 @@ func (s *sweepStage) RequestsSince(since time.Duration) (all []sweep.Request) {
 		isCalled[l.To] = isCalled[l.To] || !q.IsOfWorker
 		all = append(all, q)
 	}
-	return all
-}
-
-// loggedSince returns the requests at the proxy and the transactions of SQLite, in order.
-func (s *sweepStage) loggedSince(since time.Time) []proxy.Logged {
-	all := s.commits.since(since)
-	if s.requests.proxy != nil {
-		all = append(all, s.requests.proxy.LogSince(since)...)
-	}
-	slices.SortStableFunc(all, func(a, b proxy.Logged) int { return a.Sent.Compare(b.Sent) })
 	return all
 }
 
@@ -100,39 +86,3 @@ func (s *sweepStage) entryOf(l proxy.Logged) protocol.Entry {
 	}
 	return protocol.Entry{}
 }
-
-// commitLog has the BEGIN and the COMMIT of each transaction of SQLite, as requests from a node to itself.
-type commitLog struct {
-	close func()
-
-	mu     sync.Mutex
-	logged []proxy.Logged
-}
-
-func (s scope) logCommits() *commitLog {
-	l := &commitLog{close: func() {}}
-	if watcher := sqlitecalls.Of(s.plan.Server); watcher != nil {
-		l.close = watcher.Follow(func(e sqlitecalls.Event) syscall.Errno {
-			if node := s.nodeOf(e); node >= 0 && e.Step != sqlitecalls.End {
-				l.mu.Lock()
-				defer l.mu.Unlock()
-				l.logged = append(l.logged, proxy.Logged{
-					Link: proxy.Link{From: node, To: node}, Name: e.Request(), IsInTransaction: e.Step == sqlitecalls.Begin,
-					Sent: time.Now(), Ended: time.Now(), Response: history.ResponseOK,
-				})
-			}
-			return 0
-		})
-	}
-	return l
-}
-
-func (l *commitLog) since(since time.Time) []proxy.Logged {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return each.Filter(l.logged, func(q proxy.Logged) bool { return !q.Sent.Before(since) })
-}
-
-func (s scope) runs() []lab.Process { return each.Map(s.nodes.all(), lab.Node.Process) }
-
-func (s scope) nodeOf(e sqlitecalls.Event) int { return e.Node(s.runs()) }

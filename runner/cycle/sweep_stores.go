@@ -11,7 +11,6 @@ import (
 
 	"chaosctl/cluster/feed"
 	"chaosctl/cluster/feed/sqlitefeed"
-	"chaosctl/cluster/hook/sqlitecalls"
 	"chaosctl/cluster/sqlstate"
 	"chaosctl/internal/input/opkey"
 	"chaosctl/internal/stdlib/each"
@@ -60,14 +59,8 @@ func (c *chain) openStores(ctx context.Context) *stores {
 	}
 	s.close = func() { s.closeSources(c.plan.Sweep != nil && c.plan.Place.IsDisposable()) }
 	err := s.openServers(ctx, databases)
-	if watcher := sqlitecalls.Of(c.plan.Server); watcher.HasSeenDatabase() {
-		roleOf := func(e sqlitecalls.Event) (role string) {
-			if node := c.nodeOf(e); node >= 0 {
-				role = c.plan.System.Roles.Of(node).Name
-			}
-			return role
-		}
-		s.sources = append(s.sources, sqlitefeed.Open(watcher, roleOf, s.isExcepted))
+	if c.requests.sqlite.HasSeenDatabase() {
+		s.sources = append(s.sources, sqlitefeed.Open(c.requests.sqlite, c.plan.System.Roles, s.isExcepted))
 	}
 	if c.providers.source != nil {
 		s.sources = append(s.sources, c.providers.source.Follow())

@@ -16,11 +16,12 @@ import (
 
 	"chaosctl/cluster/feed"
 	"chaosctl/cluster/hook/sqlitecalls"
+	"chaosctl/metrics/history"
 )
 
 // Source implements feed.Source.
 type Source struct {
-	roleOf     func(sqlitecalls.Event) string
+	roles      history.Roles
 	isExcepted func(table, column string) bool
 	stop       func()
 
@@ -40,12 +41,12 @@ type file struct {
 type commit struct {
 	*file
 	patch
-	role string
+	node int
 }
 
 // Open begins to follow each database at its next commit. isExcepted gets an empty column for a whole table.
-func Open(w *sqlitecalls.Watcher, roleOf func(sqlitecalls.Event) string, isExcepted func(table, column string) bool) *Source {
-	s := &Source{roleOf: roleOf, isExcepted: isExcepted, files: map[string]*file{}}
+func Open(w *sqlitecalls.Watcher, roles history.Roles, isExcepted func(table, column string) bool) *Source {
+	s := &Source{roles: roles, isExcepted: isExcepted, files: map[string]*file{}}
 	s.stop = w.Follow(s.follow)
 	return s
 }
@@ -68,7 +69,7 @@ func (s *Source) follow(e sqlitecalls.Event) syscall.Errno {
 	case isFirst:
 		s.files[e.Path] = &file{name: name, latest: now, taken: now}
 	default:
-		s.commits = append(s.commits, commit{file: f, patch: f.latest.patchTo(now), role: s.roleOf(e)})
+		s.commits = append(s.commits, commit{file: f, patch: f.latest.patchTo(now), node: e.Node})
 		f.latest = now
 	}
 	return 0
@@ -89,7 +90,9 @@ func (s *Source) Take(context.Context) (changes []feed.Change, _ error) {
 		}
 		s.count++
 		for _, change := range own {
-			change.Role = c.role
+			if c.node >= 0 {
+				change.Role = s.roles.Of(c.node).Name
+			}
 			change.Transaction = fmt.Sprint(c.name, " ", s.count)
 			changes = append(changes, change)
 		}

@@ -20,6 +20,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/hook/filecall"
+	"chaosctl/cluster/lab"
 	"chaosctl/internal/linux/seccomp"
 )
 
@@ -48,6 +49,8 @@ const (
 type Event struct {
 	Step   Step
 	Thread int
+	// Node is -1 for the thread of a client, and before BeginLog.
+	Node int
 	// Path is that of the database, as the thread sees it.
 	Path string
 }
@@ -61,6 +64,10 @@ type Watcher struct {
 	followers []*Follower
 	// reached has the last step of each open transaction, by its database. Only one at a time can have the lock.
 	reached map[string]Step
+
+	runs  func() []lab.Process // It is nil before BeginLog.
+	nodes map[int]int          // by thread
+	log   []Logged
 }
 
 // Of returns the watcher of the newest cluster of a server, or nil if its calls are not filtered.
@@ -108,7 +115,14 @@ func (w *Watcher) Decide(call seccomp.Call) seccomp.Decision {
 	if !isStep {
 		return seccomp.Decision{}
 	}
-	for _, follow := range w.advance(e, call.Number == unix.SYS_PWRITE64) {
+	w.mu.Lock()
+	var followers []*Follower
+	if w.advance(e, call.Number == unix.SYS_PWRITE64) {
+		e.Node = w.addToLog(e)
+		followers = w.followers
+	}
+	w.mu.Unlock()
+	for _, follow := range followers {
 		if errno := (*follow)(e); errno != 0 {
 			return seccomp.Decision{Errno: errno}
 		}
@@ -116,25 +130,20 @@ func (w *Watcher) Decide(call seccomp.Call) seccomp.Decision {
 	return seccomp.Decision{}
 }
 
-// advance returns the followers, unless the call only looks like a step. A commit writes many frames, and the last connection to a
+// advance needs mu, and reports false if the call only looks like a step. A commit writes many frames, and the last connection to a
 // database in WAL mode takes the pending byte when it closes.
-func (w *Watcher) advance(e Event, isFrame bool) []*Follower {
-	w.mu.Lock()
-	defer w.mu.Unlock()
+func (w *Watcher) advance(e Event, isFrame bool) bool {
 	last := w.reached[e.Path]
 	switch {
 	case e.Step == Begin && last == Commit: // It waits for another transaction.
-		return w.followers
+		return true
 	case e.Step == Commit && (last == Commit || last != Begin && !isFrame):
-		return nil
+		return false
 	case w.reached == nil:
 		w.reached = map[string]Step{}
 	}
 	w.reached[e.Path] = e.Step
-	if e.Step == End && last != Commit {
-		return nil
-	}
-	return w.followers
+	return e.Step != End || last == Commit
 }
 
 func decode(call seccomp.Call) (_ Event, isStep bool) {

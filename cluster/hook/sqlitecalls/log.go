@@ -1,0 +1,81 @@
+package sqlitecalls
+
+import (
+	"slices"
+	"time"
+
+	"chaosctl/cluster/lab"
+	"chaosctl/internal/linux/procs"
+	"chaosctl/internal/stdlib/each"
+)
+
+// maxLogged bounds the log, which then loses the older half of its undisturbed entries.
+const maxLogged = 8000
+
+// Logged is a Begin or a Commit of a node.
+type Logged struct {
+	Event
+	At time.Time
+	// Outcome is set if a fault has hit it.
+	Outcome string
+}
+
+// BeginLog forgets the earlier entries. The function returns the newest run of each node.
+func (w *Watcher) BeginLog(runs func() []lab.Process) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.runs = runs
+	w.nodes = map[int]int{}
+	w.log = nil
+}
+
+// LogSince returns the entries from some time on. The receiver may be nil.
+func (w *Watcher) LogSince(since time.Time) []Logged {
+	if w == nil {
+		return nil
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return each.Filter(w.log, func(l Logged) bool { return !l.At.Before(since) })
+}
+
+// LogOutcome lets a follower say what it does to an event.
+func (w *Watcher) LogOutcome(e Event, outcome string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for i, l := range slices.Backward(w.log) {
+		if l.Path == e.Path && l.Request() == e.Request() {
+			w.log[i].Outcome = outcome
+			return
+		}
+	}
+}
+
+// addToLog needs mu. It returns the node of the event, or -1 without a log.
+func (w *Watcher) addToLog(e Event) (node int) {
+	if w.runs == nil {
+		return -1
+	}
+	if len(w.log) == maxLogged {
+		older := each.Filter(w.log[:maxLogged/2], func(l Logged) bool { return l.Outcome != "" })
+		w.log = append(older, w.log[maxLogged/2:]...)
+		clear(w.nodes)
+	}
+	node, isKnown := w.nodes[e.Thread]
+	if !isKnown {
+		node = nodeOf(e.Thread, w.runs())
+		w.nodes[e.Thread] = node
+	}
+	if node >= 0 && e.Step != End {
+		e.Node = node
+		w.log = append(w.log, Logged{Event: e, At: time.Now()})
+	}
+	return node
+}
+
+func nodeOf(thread int, runs []lab.Process) int {
+	return slices.IndexFunc(runs, func(run lab.Process) bool {
+		pids, _ := run.PIDs() // A node that has ended has none.
+		return slices.ContainsFunc(pids, func(pid int) bool { return procs.HasThread(pid, thread) })
+	})
+}
