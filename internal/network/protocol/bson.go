@@ -22,6 +22,8 @@ type bsonElement struct {
 	kind  int
 	key   string
 	value []byte // without its length; nil if it is cut off
+
+	encoded []byte // the value with its length
 }
 
 // text returns "" unless the element is a string.
@@ -37,7 +39,9 @@ func bsonElements(f wireFields) (elements []bsonElement) {
 	f.take(4) // the length
 	for kind := f.number(1); kind != 0; kind = f.number(1) {
 		key := f.cString()
-		elements = append(elements, bsonElement{kind: kind, key: key, value: f.take(readBSONSize(&f, kind))})
+		start := f.data
+		value := f.take(readBSONSize(&f, kind))
+		elements = append(elements, bsonElement{kind: kind, key: key, value: value, encoded: start[:len(start)-len(f.data)]})
 	}
 	return elements
 }

@@ -18,13 +18,15 @@ type Request struct {
 	Statement string // in SQL: its text without values, if it reads or writes rows
 	TraceID   string // in a comment of SQL, or a header of HTTP/2; other protocols have it in their plain bytes
 
+	// IsInTransaction is set for a command of MongoDB that has no effect without a later commit. SQL has MayCommit instead.
+	IsInTransaction bool
 	// IsConcurrent is set if PostgreSQL commits it in several steps, as it does CREATE INDEX CONCURRENTLY.
 	IsConcurrent bool
 
 	// These may hold values and credentials, so they must not be stored:
 	Line    RequestLine // zero unless it is HTTP/1
 	Cancels string      // the Session of another connection, whose current request it cancels
-	Sources []string    // in SQL: the tables that it may read, in lower case
+	Sources []string    // the tables, collections or patterns of keys that it may read, in lower case
 	sent    string      // Name before masking; may be empty if that changed nothing
 	query   string      // of a URL
 

@@ -59,7 +59,8 @@ func (d *mongoDecoder) readClient(c *cursor) bool {
 	if !f.readBody(c, h.bodySize, mongoMaxPrefix) {
 		return true
 	}
-	r := mongoCommand(mongoDocument(h.operation, f.body))
+	document := mongoDocument(h.operation, f.body)
+	r := mongoCommand(document)
 	if r.Name == "hello" && d.hasStarted {
 		c.skip()
 		return true
@@ -69,6 +70,9 @@ func (d *mongoDecoder) readClient(c *cursor) bool {
 	id := c.request(MongoDB, r)
 	if !r.IsOneWay {
 		d.pending[h.id] = id
+	}
+	if !r.IsOneWay && h.operation == mongoMessage {
+		c.offerErrors(mongoErrors(document), substituteMongoCommand)
 	}
 	return true
 }
@@ -110,36 +114,6 @@ func mongoDocument(operation int, body []byte) []bsonElement {
 		}
 	}
 	return bsonElements(f)
-}
-
-// mongoCommand takes the value of a command only where that is a collection. That of createUser, for example, is a person.
-func mongoCommand(document []bsonElement) Request {
-	if len(document) == 0 || maskIdentifier(document[0].key) == "*" {
-		return Request{Name: "command"}
-	}
-	verb := maskIdentifier(document[0].key)
-	r := Request{Name: verb}
-	switch strings.ToLower(verb) {
-	case "hello", "ismaster":
-		r = Request{Name: "hello", IsHandshake: true}
-	case "saslstart", "saslcontinue", "authenticate":
-		r = Request{Name: "authentication", IsHandshake: true}
-	case "insert", "update", "delete", "findandmodify", "create", "drop", "createindexes", "dropindexes", "collmod":
-		r = requestAt(verb, document[0].text(), maskIdentifier)
-	case "find", "aggregate", "count", "distinct", "listindexes", "killcursors":
-		r = requestAt(verb, document[0].text(), maskIdentifier)
-		r.IsRead = true
-	case "getmore":
-		for _, e := range document {
-			if e.key == "collection" {
-				r = requestAt(verb, e.text(), maskIdentifier)
-			}
-		}
-		r.IsRead = true
-	case "ping", "buildinfo", "listcollections", "listdatabases", "endsessions":
-		r.IsRead = true
-	}
-	return r
 }
 
 func mongoStatus(document []bsonElement) Status {

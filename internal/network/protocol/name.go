@@ -133,6 +133,9 @@ func maskPath(path string) string {
 	return maskSegments(path, func(_, _ string) string { return "*" })
 }
 
+// KeyPattern returns a key of Redis without its values, as the names of requests have it: "account:17" becomes "account:*".
+func KeyPattern(key string) string { return shorten(maskKey(key)) }
+
 // maskKey masks a key or a channel. Unlike in a path, words before a number stay, since they often are all that tells keys apart.
 func maskKey(key string) string {
 	first, separator, value := cutAny(key, wordSeparators)

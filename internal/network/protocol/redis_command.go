@@ -23,7 +23,11 @@ func redisKeyword(element []byte) string {
 func parseCommand(verb string, v *redisValue) statement {
 	withKey := func(i int, e effect) statement {
 		key := string(v.element(i))
-		return statement{name: verb + " " + maskKey(key), sent: verb + " " + key, effect: e}
+		s := statement{name: verb + " " + maskKey(key), sent: verb + " " + key, effect: e}
+		if e == reads {
+			s.sources = []string{strings.ToLower(KeyPattern(key))}
+		}
+		return s
 	}
 	switch verb {
 	case "AUTH", "HELLO", "SELECT", "READONLY", "READWRITE", "COMMAND", "REPLCONF", "SYNC", "PSYNC", "MONITOR":
@@ -47,6 +51,8 @@ func parseCommand(verb string, v *redisValue) statement {
 		return withKey(1, writes)
 	case "LMPOP", "ZMPOP", "BITOP":
 		return withKey(2, writes)
+	case "SINTERCARD", "ZINTERCARD", "ZINTER", "ZUNION", "ZDIFF":
+		return withKey(2, reads)
 	case "BLMPOP", "BZMPOP":
 		return withKey(3, writes)
 	case "XREAD":
@@ -57,7 +63,9 @@ func parseCommand(verb string, v *redisValue) statement {
 		"HGET", "HMGET", "HGETALL", "HEXISTS", "HKEYS", "HVALS", "HLEN", "HSCAN", "LLEN", "LRANGE", "LINDEX", "LPOS",
 		"SCARD", "SMEMBERS", "SISMEMBER", "SMISMEMBER", "SRANDMEMBER", "SSCAN", "SINTER", "SUNION", "SDIFF",
 		"ZCARD", "ZCOUNT", "ZSCORE", "ZMSCORE", "ZRANK", "ZREVRANK", "ZRANGE", "ZREVRANGE", "ZRANGEBYSCORE", "ZREVRANGEBYSCORE",
-		"ZRANGEBYLEX", "ZSCAN", "XLEN", "XRANGE", "XREVRANGE", "XPENDING", "PFCOUNT", "GEOSEARCH", "GEOPOS", "JSON.GET":
+		"ZRANGEBYLEX", "ZSCAN", "XLEN", "XRANGE", "XREVRANGE", "XPENDING", "PFCOUNT", "GEOSEARCH", "GEOPOS", "JSON.GET",
+		"BITPOS", "BITFIELD_RO", "EXPIRETIME", "PEXPIRETIME", "SORT_RO", "HSTRLEN", "HRANDFIELD", "ZRANDMEMBER", "ZLEXCOUNT",
+		"ZREVRANGEBYLEX", "GEODIST", "GEOHASH", "GEORADIUS_RO", "JSON.MGET":
 		return withKey(1, reads)
 	case "EXPIRE", "PEXPIRE", "EXPIREAT", "PEXPIREAT", "PERSIST", "PUBLISH", "SPUBLISH":
 		return withKey(1, mayWrite) // many transactions end with these, so an earlier write names them better

@@ -55,6 +55,11 @@ func TestRequestsGetOnlyPossibleErrors(t *testing.T) {
 		"ping of MySQL":   {mysqlQuery("SELECT 1 FROM DUAL"), ""},
 		"script":          {redisLine("EVAL x 0"), "loading"},
 		"PUBLISH":         {redisLine("PUBLISH a 1"), ""},
+		"MongoDB write":   {mongoLine("insert", "a"), ""},
+		"in transaction":  {mongoLine("insert", "a", "autocommit", ""), "deadlock"},
+		"MongoDB commit":  {mongoLine("commitTransaction", "", "autocommit", ""), ""},
+		"MongoDB read":    {mongoLine("find", "a"), ""},
+		"with a limit":    {mongoLine("find", "a", "maxTimeMS", "1"), "timeout"},
 		"HTTP":            {httpLine("GET /"), ""},
 	} {
 		_, r, _ := follow(c.steps)
@@ -130,6 +135,9 @@ func TestSubstitutions(t *testing.T) {
 		"extended": {extended, marker, messages("12") + failure, "C40P01", false},
 		"aborted":  {extended, marker, aborted, aborted, true},
 		"several":  {postgresQuery("BEGIN; DELETE FROM t; COMMIT"), "BEGIN;SELECT " + marker + "\x00", messages("C") + failure, "C40P01", false},
+		"MongoDB": {
+			mongoLine("insert", "a", "autocommit", ""), "abortTransaction", mongoMessage(9, 1, 0, "ok", "1"), "TransientTransactionError", false,
+		},
 		"pipeline": {[]step{sent(command("INCR a") + command("SET a 1"))}, marker, "-ERR a\r\n-ERR b\r\n", "-ERR a\r\n-OOM ", false},
 		"EXEC": {
 			[]step{sent(command("MULTI") + command("DEL a") + command("EXEC"))},
