@@ -109,7 +109,9 @@ func interfaces() packages {
 
 // mechanisms act on processes, disks and packets, and know no particular system, lab or fault.
 func mechanisms() packages {
-	return packages{"internal", "cluster/disk", "cluster/hook", "cluster/process", "cluster/sandbox", "cluster/sqlstate", "faults/proxy"}
+	return packages{
+		"internal", "cluster/disk", "cluster/feed", "cluster/hook", "cluster/process", "cluster/sandbox", "cluster/sqlstate", "faults/proxy",
+	}
 }
 
 // engine is the part of runner that gets all built-ins from a registry.
