@@ -47,7 +47,7 @@ test-race-core: NEEDS += ip pgrep python3 curl mke2fs gcc
 test-setup test-e2e test-integration test-race test-sweeps compat: NEEDS += \
 	nft sshd sudo ip pgrep gcc python3 python3-venv python3-psycopg2 python3-psycopg python3-pytest python3-redis strace mke2fs \
 	shellcheck nodejs npm elvish fish zsh initdb pgbouncer mariadbd etcd redis-server nats-server rabbitmq-server curl prometheus systemd-analyze chromium newuidmap \
-	$(call missing_packages,grpc)
+	mongod $(call missing_packages,grpc)
 
 # Stages that run at the same time must not install or build the same thing.
 .PHONY: test-setup

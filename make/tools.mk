@@ -9,6 +9,7 @@ RUFF_VERSION          := 0.17.9
 MYPY_VERSION          := 2.5.0
 ACTIONLINT_VERSION    := v1.7.12
 JSONSCHEMA_VERSION    := 0.40.0
+MONGODB_VERSION       := 8.3.7
 
 TOOLS         := bin/tools
 GOLANGCI_LINT := $(TOOLS)/golangci-lint-$(GOLANGCI_LINT_VERSION)/golangci-lint
@@ -24,6 +25,9 @@ NEEDS := iptables jq
 # Debian keeps the programs of the PostgreSQL server out of the PATH.
 POSTGRES_BIN := $(lastword $(wildcard /usr/lib/postgresql/*/bin))
 
+# Debian has no MongoDB, so deps takes it from conda-forge. Its folder is last, because it also has programs such as openssl.
+export PATH := $(PATH):$(abspath $(TOOLS)/mongodb/bin)
+
 # The packages of some recipes that are not installed.
 missing_packages = $(shell for package in $$(cat /dev/null $(1:%=examples/systems/%/packages)); do \
 	dpkg-query -W -f '$${Status}' $$package 2>/dev/null | grep -q 'ok installed' || echo $$package; done)
@@ -33,6 +37,8 @@ missing_packages = $(shell for package in $$(cat /dev/null $(1:%=examples/system
 deps: ## install missing Debian packages as root, otherwise list them
 	@missing=""; \
 	for program in $(NEEDS); do \
+		if [ $$program = mongod ]; then type -P mongod >/dev/null || examples/systems/from-conda-forge mongodb $(MONGODB_VERSION) || \
+			echo "deps: missing mongod: install MongoDB, and add its folder to PATH"; continue; fi; \
 		if [ $$program = python3-venv ]; then python3 -c 'import ensurepip' 2>/dev/null && continue; fi; \
 		if [[ $$program = python3-* && $$program != python3-venv ]]; then /usr/bin/python3 -c "import $${program#python3-}" 2>/dev/null && continue; fi; \
 		PATH="$$PATH:/usr/sbin:/sbin:$(POSTGRES_BIN)" type -P "$$program" >/dev/null || missing="$$missing $$program"; \

@@ -113,7 +113,7 @@ test-protocols: TAGS := realclients
 test-protocols: NEEDS = python3 python3-venv npm javac curl openssl nginx initdb mariadbd redis-server rabbitmq-server nats-server $(call missing_packages,kafka)
 test-protocols: deps build $(CLIENTS)/installed
 	@examples/systems/kafka/install
-	@examples/systems/from-conda-forge mongodb 8.3.7
+	@examples/systems/from-conda-forge mongodb $(MONGODB_VERSION)
 	@examples/systems/from-conda-forge mysql 8.4.2
 	@PATH="$(CLIENTS)/bin:$$PATH:/usr/sbin:$$(printf '%s\n' /usr/lib/postgresql/*/bin | tail -n 1)" NODE_PATH="$(CLIENTS)/node_modules" CGO_ENABLED=0 \
 		go test $(TEST_FLAGS) $(UNCACHED) -v ./test/suites/realclients
