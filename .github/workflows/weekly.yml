@@ -41,9 +41,6 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: 20
-      - uses: mamba-org/setup-micromamba@v2
-        with:
-          init-shell: none
       # The runner has a JDK, Maven and cargo, but root would not find the toolchain of Rust.
       - uses: ./.github/actions/as-root
         with:

@@ -15,6 +15,9 @@ runs:
     - uses: actions/setup-go@v6
       with:
         go-version-file: go.mod
+    - uses: mamba-org/setup-micromamba@v2 # for MongoDB, and for other servers that Ubuntu lacks
+      with:
+        init-shell: none
     - name: Allow the tests that run as another user
       shell: bash
       run: |

@@ -109,7 +109,7 @@ func TestDocumentsAreRows(t *testing.T) {
 			b.open()
 			b.checkValues()
 			b.checkCollections()
-			b.checkUpdates()
+			b.checkUpdates(flags != nil)
 			b.checkAcknowledgedWrites()
 			if flags != nil {
 				b.checkTransactions()
@@ -151,7 +151,7 @@ func (b *bench) checkCollections() {
 }
 
 // checkUpdates takes the truth from the server. The padding makes it prefer a delta to the whole document.
-func (b *bench) checkUpdates() {
+func (b *bench) checkUpdates(hasOplog bool) {
 	b.fill("carts", 2)
 	b.take()
 	padding := `"` + strings.Repeat("x", 200) + `"`
@@ -172,7 +172,10 @@ func (b *bench) checkUpdates() {
 		json.Unmarshal(text, &stored)
 		want, _ := json.Marshal(stored)
 		if len(changes) != 1 || string(changes[0].New) != string(want) {
-			b.Errorf("%s: got %s, want %s", change, changes, want)
+			b.Fatalf("%s: got %s, want %s", change, changes, want)
+		}
+		if hasOplog && changes[0].Transaction == "" {
+			b.Errorf("%s: the collection was read again", change)
 		}
 	}
 }
@@ -234,6 +237,19 @@ func (b *bench) checkLimit() {
 	if _, err := b.source.Take(b.Context()); err == nil || !strings.Contains(err.Error(), want) {
 		b.Errorf("got %v, want %q", err, want)
 	}
+}
+
+func TestSourceLogsIn(t *testing.T) {
+	t.Parallel()
+	b := newBench(t, []string{"--auth"})
+	b.runIn(t.Context(), "admin", `{"createUser": "ann", "pwd": "orchard", "roles": ["root"]}`)
+	if _, err := mongofeed.Open(t.Context(), b.server.Server, isExcepted); err == nil || !strings.Contains(err.Error(), "authentication") {
+		t.Errorf("without an account, got %v", err)
+	}
+	b.server.User = "ann"
+	b.server.Password = "orchard"
+	b.open()
+	stores.WantChanges(t, b.source)
 }
 
 func BenchmarkTake(b *testing.B) {

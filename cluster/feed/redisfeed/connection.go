@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 
 	"github.com/redis/go-redis/v9"
@@ -111,13 +112,11 @@ func (c *connection) takeReport(ctx context.Context) (report, error) {
 }
 
 // listKeys may return a key twice.
-func (c *connection) listKeys(ctx context.Context, database int) (keys []string, err error) {
+func (c *connection) listKeys(ctx context.Context, database int) ([]string, error) {
 	if err := c.session.Select(ctx, database).Err(); err != nil {
 		return nil, err
 	}
 	scan := c.session.Scan(ctx, 0, "", batchSize).Iterator()
-	for scan.Next(ctx) {
-		keys = append(keys, scan.Val())
-	}
+	keys := slices.Collect(scan.Vals(ctx))
 	return keys, scan.Err()
 }

@@ -8,8 +8,8 @@ import (
 	"go.mongodb.org/mongo-driver/v2/bson"
 )
 
-// mongoErrors returns the errors that a command can get. Outside a transaction, the server itself retries a write after a conflict. It limits
-// the time only of commands that ask for that.
+// mongoErrors returns the errors that a command can get. Outside a transaction, the server itself retries a write after a conflict.
+// It limits the time only of commands that ask for that.
 func mongoErrors(document []bsonElement) ErrorSet {
 	if len(document) == 0 {
 		return 0

@@ -36,7 +36,8 @@ func Redis(tb testing.TB, flags ...string) *Server {
 // MongoDB starts an empty server.
 func MongoDB(tb testing.TB, flags ...string) *Server {
 	tb.Helper()
-	return start(tb, append([]string{"mongod", "--bind_ip=127.0.0.1", "--dbpath=.", "--nounixsocket", "--wiredTigerCacheSizeGB=0.25"}, flags...))
+	command := []string{"mongod", "--bind_ip=127.0.0.1", "--dbpath=.", "--nounixsocket", "--wiredTigerCacheSizeGB=0.25"}
+	return start(tb, append(command, flags...))
 }
 
 func start(tb testing.TB, command []string) *Server {
