@@ -63,6 +63,9 @@ type NodeConfig struct {
 	// Relays has, by index, the addresses that the node must use for others so that faults can hit those connections. An element is empty
 	// if that of Addresses will do. Only a lab that shares the host has them.
 	Relays []string
+	// Advertised is the address that the node must tell its clients, so that they do not bypass its relay. It is set with SharesHost, if
+	// the system's Binding has AdvertisesAddress.
+	Advertised string
 }
 
 // Label names the node in messages: "db/node3", or "node 3" without roles.

@@ -17,6 +17,9 @@ func (s starter) BeginCluster() { s.state.reset() }
 
 // AfterStart implements cluster.StartHooks.
 func (s starter) AfterStart(ctx context.Context, n cluster.NodeConfig, run cluster.RunFunc) error {
+	if err := s.awaitMongoDB(ctx, n); err != nil {
+		return err
+	}
 	if s.awaitsSetup(n) {
 		s.state.postpone(postponedStart{node: n, run: run, needs: s.neededValues(n)})
 		return nil

@@ -83,7 +83,7 @@ func (b bindings) of(node int) (system.Binding, error) {
 	binding := system.Binding{
 		Port: n.Port, OtherPorts: slices.Sorted(maps.Values(n.Ports)), HasNoPort: n.hasNoPort,
 		Socket: n.privacy.socket, OtherSockets: n.privacy.otherSockets, TLS: n.privacy.tls, KeyedOffsets: n.privacy.keyedOffsets,
-		IsMySQL: n.system == mySQLSystem || n.system == mariaDBSystem,
+		IsMySQL: n.system == mySQLSystem || n.system == mariaDBSystem, AdvertisesAddress: n.system == mongoDBSystem,
 	}
 	if n.hasNoPort {
 		return binding, nil

@@ -30,6 +30,14 @@ func TestApplicationExample(t *testing.T) {
 			env:  "DB_CONNECTION=mysql\nDB_HOST=127.0.0.1\nDB_DATABASE=shop\nDB_USERNAME=ann\nDB_PASSWORD=swordfish\nREDIS_HOST=localhost",
 			want: []string{"db: {system: mysql, port: 3306, setup:", `DB_USERNAME: "root"`, `DB_PASSWORD: ""`, "depends_on: [db, redis]"},
 		},
+		"MongoDB": {
+			env:  "MONGODB_URI=mongodb+srv://ann:swordfish@shop.example.com/shop?retryWrites=true",
+			want: []string{"db: {system: mongodb, port: 27017, public_names: [shop.example.com]}", `MONGODB_URI: "mongodb://shop.example.com/shop"`},
+		},
+		"MongoDB in Compose": {
+			compose: `services: {data: {image: "mongo:8", ports: ["27018:27017"]}, ui: {image: mongo-express, ports: ["8081:8081"]}}`,
+			want:    []string{"db: {system: mongodb, port: 27018}", "depends_on: [db]"},
+		},
 		"Compose": {
 			env:     "REDIS_URL=redis://localhost",
 			compose: `services: {pg: {image: "postgres:17", ports: ["15432:5432"], environment: {POSTGRES_DB: shop}}, r: {image: redis}, ui: {image: dpage/pgadmin4}}`,

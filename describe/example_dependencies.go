@@ -27,6 +27,7 @@ func findServer(matches func(knownServer) bool) *knownServer {
 	all := []knownServer{
 		{postgresSystem, "db", 5432, `postg|^pg|timescale`, "", ""},
 		{mySQLSystem, "db", 3306, `mysql|mariadb`, "root", ""},
+		{mongoDBSystem, "db", 27017, `mongo`, "", ""},
 		{redisSystem, "redis", 6379, `redis|valkey`, "", ""},
 		{rabbitMQSystem, "broker", 5672, `amqp|rabbit`, "guest", "guest"},
 		{natsSystem, "nats", 4222, `(^|_)nats`, "", ""},
@@ -207,6 +208,10 @@ func (f *dependencyFinder) addURL(name, value string) {
 		return
 	}
 	f.add(d)
+	if d.server != nil && d.server.system == mongoDBSystem {
+		f.overrideMongoDBURL(name, u)
+		return
+	}
 	if s := d.server; s.hasFixedAccount() && u.User != nil {
 		own := url.URL{Scheme: u.Scheme, Host: u.Host, Path: u.Path}
 		switch s.system {
@@ -217,6 +222,15 @@ func (f *dependencyFinder) addURL(name, value string) {
 			own.User = url.User(s.user)
 		}
 		f.overrides[name] = strings.TrimSuffix(value, address) + own.String()
+	}
+}
+
+// overrideMongoDBURL removes what the installed server lacks: an account, TLS, a record in DNS, and the name of another replica set.
+func (f *dependencyFinder) overrideMongoDBURL(name string, u *url.URL) {
+	query := u.Query()
+	needsMore := query.Has("tls") || query.Has("ssl") || query.Has("replicaSet") && query.Get("replicaSet") != mongoDBSetName
+	if u.User != nil || u.Scheme != mongoDBSystem || needsMore {
+		f.overrides[name] = (&url.URL{Scheme: mongoDBSystem, Host: u.Host, Path: u.Path}).String()
 	}
 }
 

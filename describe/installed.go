@@ -26,6 +26,7 @@ const (
 	redisSystem    = "redis"
 	mariaDBSystem  = "mariadb"
 	mySQLSystem    = "mysql"
+	mongoDBSystem  = "mongodb"
 	rabbitMQSystem = "rabbitmq"
 	natsSystem     = "nats"
 	smtpSystem     = "smtp"
@@ -60,6 +61,8 @@ func (r *role) completeSystem(d *Definition, m *mistakes, path string) {
 		preset, r.missing = mysqlNode(r.Settings, "mariadbd", "mysqld")
 	case mySQLSystem:
 		preset, r.missing = mysqlNode(r.Settings, "mysqld", "mariadbd")
+	case mongoDBSystem:
+		preset, r.missing = mongoDBNode(r.Settings)
 	case rabbitMQSystem:
 		preset, r.missing = rabbitMQNode(r.Settings)
 	case natsSystem:
@@ -67,7 +70,8 @@ func (r *role) completeSystem(d *Definition, m *mistakes, path string) {
 	case smtpSystem:
 		preset, r.missing = mailNode(r.Settings, r.Ports)
 	default:
-		m.add(path+".system", "%q must be postgres, mariadb, mysql, redis, rabbitmq, nats or smtp: start any other server with command or image", r.System)
+		m.add(path+".system", "%q must be postgres, mariadb, mysql, mongodb, redis, rabbitmq, nats or smtp: "+
+			"start any other server with command or image", r.System)
 		preset = Node{Command: "false", Port: defaultPort} // without further mistakes
 	}
 	if !m.has(path + ".port") {
@@ -101,6 +105,7 @@ func (r *role) checkSystem(d *Definition, m *mistakes, path string) {
 	reserved := []string{
 		"port", "bind", "listen_addresses", "dir", "data_directory", "daemonize",
 		"datadir", "bind_address", "bind-address", "listeners.tcp.default", "listen", "host", "store_dir",
+		"dbpath", "bind_ip", "bind_ip_all", "fork",
 	}
 	for name := range r.Settings {
 		if !regexp.MustCompile(`^\w[\w.-]*$`).MatchString(name) {

@@ -27,7 +27,7 @@ const (
 		`nats-server|mosquitto|kafka\.Kafka|` + startScripts
 	startScripts   = `rabbitmq-server|kafka-server-start(\.sh)?|redpanda`
 	databaseImages = databaseNames + `|` + recoveringImages + `|` + mysqlImages + `|` +
-		`mongo(db)?|mongodb-(community|enterprise)-server|percona-server-mongodb|rabbitmq|nats|eclipse-mosquitto|(cp-)?kafka(-native)?`
+		mongoDBImages + `|rabbitmq|nats|eclipse-mosquitto|(cp-)?kafka(-native)?`
 	// These programs belong to the deployment of a database, and are no application.
 	companionNames = `haproxy|envoy|pgbouncer|pgpool|pgcat|odyssey|proxysql|mysqlrouter|maxscale|nutcracker|twemproxy|patroni|etcd`
 )

@@ -129,7 +129,7 @@ func TestTrustedRolesThatMayStayBrokenGetARestart(t *testing.T) {
 func TestMistakesAroundSystem(t *testing.T) {
 	t.Parallel()
 	for role, want := range map[string]string{
-		"system: oracle":                            `roles.db.system: "oracle" must be postgres, mariadb, mysql, redis, rabbitmq, nats or smtp`,
+		"system: oracle":                            `roles.db.system: "oracle" must be postgres, mariadb, mysql, mongodb, redis, rabbitmq, nats or smtp`,
 		"system: smtp, external: false":             "roles.db.external: the mail server stands for a third party",
 		"system: smtp, settings: {a: b}":            "roles.db.settings.a: the mail server has only",
 		"system: redis, command: x":                 "roles.db.command: system creates and starts the server",

@@ -11,6 +11,9 @@ type Binding struct {
 	HasNoPort   bool // clients do not connect to the node
 	ChecksUsers bool // the node keeps the other users of the host out by itself
 
+	// AdvertisesAddress is set if the node tells its clients where to connect. It then gets cluster.NodeConfig.Advertised.
+	AdvertisesAddress bool
+
 	// Socket is the path of a Unix socket in the node's folder, if the node listens there instead of on TCP. The lab then listens at the
 	// node's address, and keeps the other users of the host out. See cluster.NodeConfig.SharesHost.
 	Socket string

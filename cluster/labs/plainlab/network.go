@@ -73,6 +73,10 @@ func (n *network) adopt(configs []cluster.NodeConfig) []cluster.NodeConfig {
 	for i := range n.configs {
 		n.configs[i].SharesHost = true
 		n.configs[i].Relays = make([]string, len(configs))
+		if n.machine.endpoints[i].AdvertisesAddress { // the node keeps that address, whether or not a caller is intercepted later
+			n.configs[i].Advertised = n.relays.own[i].String()
+			n.relays.activate()
+		}
 	}
 	n.bypasses = nil
 	n.isRelayed = map[int]bool{}

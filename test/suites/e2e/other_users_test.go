@@ -23,7 +23,7 @@ func TestPlainLabKeepsOtherUsersOutOfEveryPort(t *testing.T) {
 	t.Parallel()
 	needRoot(t)
 	for system, reached := range map[string]string{
-		"servers.yaml": "['amqp', 'nats', 'redis']", "etcd": "['etcd']", "nats": "['nats']", "redis": "['redis']",
+		"servers.yaml": "['amqp', 'mongodb', 'nats', 'redis']", "etcd": "['etcd']", "nats": "['nats']", "redis": "['redis']",
 	} {
 		t.Run(system, func(t *testing.T) {
 			if system != "servers.yaml" {
@@ -35,6 +35,7 @@ func TestPlainLabKeepsOtherUsersOutOfEveryPort(t *testing.T) {
 			w.writeText(t, "servers.yaml", `roles:
   cache: {system: redis, ready_timeout: 2m}
   bus: {system: nats, ready_timeout: 2m}
+  db: {system: mongodb, ready_timeout: 2m}
   queue: {system: rabbitmq, ready_timeout: 3m, setup: /usr/lib/rabbitmq/bin/rabbitmqctl add_vhost shop}`)
 			script := "chaosctl inject 'kill(node=0)' --for 1ms >&2 || exit; " + fmt.Sprintf(tryEveryPort, nobody)
 			r := w.run(t, currentUser(), "up", "--lab", "plain", "--system", system, "--", "sh", "-c", script)

@@ -91,7 +91,7 @@
     - [restarts, "`false`", "these nodes may exit after a fault, and are then started again"]
     - [optional, "`false`", "the other roles must serve while this one is dead, slow or cut off, as with a cache"]
     - [trusted, "`true` for a database or broker behind an application", "the search tests its callers, and not its files and functions"]
-    - [system, "", "`postgres`, `mariadb`, `mysql`, `redis`, `rabbitmq` or `nats`: a new instance of the installed server, in place of `command`; `smtp`: a mail server"]
+    - [system, "", "`postgres`, `mariadb`, `mysql`, `mongodb`, `redis`, `rabbitmq` or `nats`: a new instance of the installed server, in place of `command`; `smtp`: a mail server"]
     - [settings, "", "settings of that server, by their names"]
     - [external, "`false`", "a mock of a third party, which gets only faults on its links"]
     - [public_names, "", "[host names](request-faults.md#public-names) for which the role stands in, such as `api.stripe.com`"]

@@ -11,11 +11,17 @@ def amqp_login() -> bytes:
     return struct.pack(">BHI", 1, 0, len(start_ok)) + start_ok + b"\xce"
 
 
+def mongodb_ping() -> bytes:
+    fields = b"\x10ping\0\x01\0\0\0\x02$db\0\x06\0\0\0admin\0\0"
+    return struct.pack("<5ibi", 25 + len(fields), 1, 0, 2013, 0, 0, 4 + len(fields)) + fields
+
+
 # Each step is a request, and a part of the response that proves its success.
 DIALOGS = {
     "amqp": [(b"AMQP\0\0\x09\x01", b"PLAIN"), (amqp_login(), struct.pack(">HH", 10, 30))],
     "epmd": [(b"\0\x01n", b"name ")],
     "etcd": [(b"GET /version HTTP/1.0\r\n\r\n", b"etcdserver")],
+    "mongodb": [(mongodb_ping(), b"\x01ok\0" + struct.pack("<d", 1))],
     "nats": [(b"", b"INFO "), (b"CONNECT {}\r\nPING\r\n", b"PONG")],
     "redis": [(b"PING\r\n", b"+PONG")],
 }
