@@ -38,7 +38,7 @@ type Logged struct {
 
 	Statement string // as in protocol.Request
 	TraceID   string
-	// IsInTransaction is set for a statement of SQL that commits nothing.
+	// IsInTransaction is set for a statement that commits nothing.
 	IsInTransaction bool
 
 	// IsHandshake is set if it only sets its connection up. Nothing but its name and its time are logged, because it has credentials.
@@ -72,15 +72,12 @@ func (p *Proxy) BeginLog() {
 	p.log = slices.DeleteFunc(p.log, func(l *Logged) bool { return !l.Ended.IsZero() })
 }
 
-// EndLog returns the requests since BeginLog in the order of their arrival, with names that may be stored.
-func (p *Proxy) EndLog() []Logged { return WithoutHandshakes(p.LogSince(time.Time{})) }
-
 // WithoutHandshakes changes its argument.
 func WithoutHandshakes(all []Logged) []Logged {
 	return slices.DeleteFunc(all, func(l Logged) bool { return l.IsHandshake })
 }
 
-// LogSince is EndLog from some time on, with the handshakes.
+// LogSince returns the requests from some time on in the order of their arrival, with names that may be stored.
 func (p *Proxy) LogSince(since time.Time) (all []Logged) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -101,7 +98,7 @@ func (p *Proxy) NameOf(link Link, name string) string {
 	return p.catalogs[link].Name(name)
 }
 
-// TakeSources returns the tables that the logged SQL statements have read since the last call. They must not be stored.
+// TakeSources returns the tables that the logged statements have read since the last call. They must not be stored.
 func (p *Proxy) TakeSources() []string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -133,7 +130,7 @@ func (c *conn) logRequests(next chunk) {
 func (c *conn) logRequest(q *request) {
 	l := c.newLogged(q)
 	l.IsRead = q.IsRead
-	l.IsInTransaction = l.isSQL && !q.MayCommit
+	l.IsInTransaction = l.isSQL && !q.MayCommit || q.IsInTransaction
 	if c.lastChange != nil && strings.Contains(q.Name, " after ") { // a commit is named after the last write
 		l.Keys = c.lastChange.Keys
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"chaosctl/faults/proxy"
 )
@@ -19,7 +20,7 @@ func TestLogHasTheKeysAndTheFateOfEachRequest(t *testing.T) {
 	}
 	p.Close()
 	var got []string
-	for _, l := range p.EndLog() {
+	for _, l := range proxy.WithoutHandshakes(p.LogSince(time.Time{})) {
 		got = append(got, fmt.Sprintf("%s %v %q %q %v", l.Name, l.Keys, l.Response, l.Outcome, l.Ended.IsZero()))
 	}
 	want := []string{`POST /charges/* [chaos-c1.1] "" "response lost" false`, `POST /charges/* [chaos-c1.2] "ok" "" false`}
@@ -27,7 +28,7 @@ func TestLogHasTheKeysAndTheFateOfEachRequest(t *testing.T) {
 		t.Errorf("the log has %q, want %q", got, want)
 	}
 	p.BeginLog()
-	if later := p.EndLog(); len(later) > 0 {
+	if later := proxy.WithoutHandshakes(p.LogSince(time.Time{})); len(later) > 0 {
 		t.Errorf("the next log begins with %+v", later)
 	}
 }
@@ -42,7 +43,7 @@ func TestLogHasTheTraceOfEachRequest(t *testing.T) {
 		c.Close()
 	}
 	p.Close()
-	if log := p.EndLog(); len(log) != 2 || log[0].TraceID != id || log[1].TraceID != "" {
+	if log := proxy.WithoutHandshakes(p.LogSince(time.Time{})); len(log) != 2 || log[0].TraceID != id || log[1].TraceID != "" {
 		t.Errorf("the log has %+v", log)
 	}
 }

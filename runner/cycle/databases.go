@@ -6,27 +6,31 @@ import (
 	"slices"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/feed"
 	"chaosctl/cluster/sqlstate"
 	"chaosctl/internal/network/portguard"
 	"chaosctl/runner/load/application"
 )
 
-// describedApplication is an adapter whose operations may change an SQL database.
+// describedApplication is an adapter whose operations may change a store.
 type describedApplication interface {
 	application.Server
 	sqlstate.Provider
 	AllSQLServers(nodes []cluster.NodeConfig) []sqlstate.Server
+	Stores(nodes []cluster.NodeConfig) []feed.Server
 	AllOrNothing() (isCompared, isGuaranteed bool, except []string)
 }
 
 // dialed lets chaosctl reach some servers in its lab.
 func (s scope) dialed(servers []sqlstate.Server) []sqlstate.Server {
 	for i := range servers {
-		servers[i].Dial = func(ctx context.Context, _, address string) (net.Conn, error) {
-			return portguard.Dial(portguard.With(ctx, s.plan.Lab), &net.Dialer{}, address)
-		}
+		servers[i].Dial = s.dial
 	}
 	return servers
+}
+
+func (s scope) dial(ctx context.Context, _, address string) (net.Conn, error) {
+	return portguard.Dial(portguard.With(ctx, s.plan.Lab), &net.Dialer{}, address)
 }
 
 // workerNodes returns the nodes that may do work after a response.

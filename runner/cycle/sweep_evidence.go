@@ -74,7 +74,7 @@ func (s *sweepStage) uncompared() (unread []string) {
 	}
 	for _, node := range written {
 		if role := roles.Of(node); (role.HoldsData || hasLostSQLite && role.Serves) && !role.Optional && !s.isRead[role.Name] {
-			unread = each.AppendNew(unread, cmp.Or(role.Name, history.OnlyRole))
+			unread = each.AppendNew(unread, cmp.Or(role.Name, history.OnlyRole)+s.plan.Redactor.Text(s.whyUnread[role.Name]))
 		}
 	}
 	slices.Sort(unread)

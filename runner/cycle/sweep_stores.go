@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"chaosctl/cluster/feed"
+	"chaosctl/cluster/feed/mongofeed"
+	"chaosctl/cluster/feed/redisfeed"
 	"chaosctl/cluster/feed/sqlitefeed"
 	"chaosctl/cluster/sqlstate"
 	"chaosctl/internal/input/opkey"
@@ -30,6 +32,8 @@ type stores struct {
 
 	// isRead has the roles with a source. isWhole has those of them all of whose data are rows.
 	isRead, isWhole map[string]bool
+	whyUnread       map[string]string
+	showsReads      map[feed.Source]bool
 	// hasChanged has the roles that have changed a row, and hasStored is set once that was a row of the application's own.
 	hasChanged map[string]bool
 	hasStored  bool
@@ -45,6 +49,7 @@ type stores struct {
 func (c *chain) openStores(ctx context.Context) *stores {
 	s := &stores{
 		keys: opkey.NewFinder(c.rec.history.Namespace), isRead: map[string]bool{}, isWhole: map[string]bool{}, hasChanged: map[string]bool{},
+		whyUnread: map[string]string{}, showsReads: map[feed.Source]bool{},
 		workers: c.workerNodes(nil), hosts: c.rolesByHost(), close: func() {},
 	}
 	app, isApplication := c.plan.Server.(describedApplication)
@@ -58,7 +63,13 @@ func (c *chain) openStores(ctx context.Context) *stores {
 		return s
 	}
 	s.close = func() { s.closeSources(c.plan.Sweep != nil && c.plan.Place.IsDisposable()) }
-	err := s.openServers(ctx, databases)
+	err := s.openSQL(ctx, databases)
+	for _, server := range app.Stores(c.nodes.configs()) {
+		if role := c.plan.System.Roles.Of(server.Node); role.HoldsData && !role.Optional {
+			server.Dial = c.dial
+			s.openStore(ctx, server)
+		}
+	}
 	if c.requests.sqlite.HasSeenDatabase() {
 		s.sources = append(s.sources, sqlitefeed.Open(c.requests.sqlite, c.plan.System.Roles, s.isExcepted))
 	}
@@ -83,17 +94,36 @@ func (c *chain) openStores(ctx context.Context) *stores {
 	return s
 }
 
-func (s *stores) openServers(ctx context.Context, databases []sqlstate.Server) (err error) {
+func (s *stores) openSQL(ctx context.Context, databases []sqlstate.Server) (err error) {
 	if len(databases) > 0 {
 		if s.sql, err = sqlstate.OpenFeed(ctx, databases, s.except); err != nil {
 			return err
 		}
 		s.sources = append(s.sources, s.sql)
+		s.showsReads[s.sql] = true
 	}
 	for _, d := range databases {
 		s.isRead[d.Role], s.isWhole[d.Role] = true, true
 	}
 	return nil
+}
+
+// openStore leaves the role unread if that fails. The other sources can still show damage.
+func (s *stores) openStore(ctx context.Context, server feed.Server) {
+	open := redisfeed.Open
+	if server.Engine == feed.MongoDB {
+		open = mongofeed.Open
+	}
+	source, err := open(ctx, server, s.isExcepted)
+	if err != nil {
+		s.whyUnread[server.Role] = fmt.Sprintf(" (%v)", err)
+		return
+	}
+	s.sources = append(s.sources, source)
+	s.isRead[server.Role] = true
+	// Redis also has keys that expire, and scripts.
+	s.isWhole[server.Role] = server.Engine == feed.MongoDB
+	s.showsReads[source] = server.Engine == feed.MongoDB
 }
 
 func (s *stores) isExcepted(table, column string) bool {
@@ -140,7 +170,7 @@ func (s *sweepStage) TakeChanges(ctx context.Context) (changes []sweep.Change, _
 		taken, err := source.Take(ctx)
 		for _, raw := range taken {
 			c, parseErr := s.parse(raw)
-			c.ShowsReads = source == feed.Source(s.sql)
+			c.ShowsReads = s.showsReads[source]
 			err = cmp.Or(err, parseErr)
 			if raw.Class == feed.Stored || !s.isExcepted(raw.Table, "") {
 				changes = append(changes, c)

@@ -133,6 +133,9 @@ func (t table) encode(row []any) []byte {
 	object := map[string]any{}
 	for i, column := range t.columns {
 		object[column] = row[i]
+		if text, isText := row[i].(string); isText && i < t.keySize {
+			object[column] = feed.Identifier(text)
+		}
 	}
 	text, _ := json.Marshal(object) // It has only integers and strings.
 	return text

@@ -110,7 +110,8 @@ func interfaces() packages {
 // mechanisms act on processes, disks and packets, and know no particular system, lab or fault.
 func mechanisms() packages {
 	return packages{
-		"internal", "cluster/disk", "cluster/feed", "cluster/hook", "cluster/process", "cluster/sandbox", "cluster/sqlstate", "faults/proxy",
+		"internal", "cluster/disk", "cluster/feed", "cluster/hook", "cluster/process", "cluster/sandbox", "cluster/sqlstate",
+		"faults/commit", "faults/proxy",
 	}
 }
 
@@ -118,7 +119,7 @@ func mechanisms() packages {
 func engine() packages {
 	return inRunner(".", "action", "assertions", "clients", "crashplan", "cycle", "effects", "fleet", "injection", "sweep", "sweep/rows",
 		"leases", "liveness",
-		"profiler", "providers", "race", "repeat", "reproducer", "schedule", "search", "suite")
+		"profiler", "race", "repeat", "reproducer", "schedule", "search", "suite")
 }
 
 func inRunner(names ...string) (set packages) {
