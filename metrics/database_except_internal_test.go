@@ -30,7 +30,7 @@ func TestFaultAtAWriteThatWasNotComparedIsNoPass(t *testing.T) {
 		counter.add(Record{Database: databaseComparisonOf(h, 1)})
 		s := Summary{Verdict: Pass}
 		counter.summarize(&s)
-		if s.Verdict != c.want || c.want == Inconclusive && !strings.Contains(s.Reasons[0], "addresses], strict: false}") {
+		if s.Verdict != c.want || c.want == Inconclusive && !strings.HasSuffix(s.Reasons[0], "addresses, which could not be compared: too large") {
 			t.Errorf("%s: got %v because of %q, want %v", name, s.Verdict, s.Reasons, c.want)
 		}
 	}

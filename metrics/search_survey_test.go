@@ -52,3 +52,33 @@ func TestUntriedLongFaultsAreNamed(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestPassNeedsTheEvidenceOfTheSweep(t *testing.T) {
+	const commit, race = "a fault at web → db: COMMIT in order", "a race of step 1 of order"
+	for name, test := range map[string]struct {
+		sweeps []history.Sweep
+		want   string
+	}{
+		"all was tested":         {[]history.Sweep{{Left: 40}}, ""},
+		"a later cycle was done": {[]history.Sweep{{Untested: []string{commit, race}, RestMS: 9000}, {}}, ""},
+		"a race is left": {
+			[]history.Sweep{{Untested: []string{commit, race}, RestMS: 9000}, {Untested: []string{race}, RestMS: 4000}, {IsExtra: true}, {TryOf: 1}},
+			"not tested: " + race + ": the search needs --for 10s or more",
+		},
+		"an idle worker":  {[]history.Sweep{{IdleWorkers: []string{"mailer"}}}, "the worker mailer was never seen to work"},
+		"an unread store": {[]history.Sweep{{Unread: []string{"search"}}}, "the data of search was not read"},
+	} {
+		var b metrics.SummaryBuilder
+		for i, sweep := range test.sweeps {
+			targets := []string{profile.RequestPrefix + "web → db: COMMIT: drop_acks"}
+			b.Add(metrics.Record{
+				Cycle: i + 1, Fault: "kill", Generated: true, Verdict: metrics.Pass, Sweep: &sweep,
+				Targets: profile.Targets{Seen: targets, Tried: targets}, FaultWindows: []history.FaultWindow{{Fault: "kill", Effective: true}},
+			})
+		}
+		s := b.Summary(metrics.CampaignInfo{Planned: len(test.sweeps)})
+		if (s.Verdict == metrics.Pass) != (test.want == "") || !strings.Contains(strings.Join(s.Reasons, "\n"), test.want) {
+			t.Errorf("%s: %v, because %q", name, s.Verdict, s.Reasons)
+		}
+	}
+}

@@ -18,7 +18,7 @@ type Target struct {
 	Watcher *sqlitecalls.Watcher
 	Nodes   []int
 	Request string // a pattern
-	Nth     int
+	Nth     int    // 0 counts as 1
 }
 
 // aim waits for a Target.
@@ -50,7 +50,7 @@ func (a *aim) claim(e sqlitecalls.Event, nth int, outcome proxy.Outcome) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.matches++
-	if a.matches != nth || wait.IsClosed(a.done) {
+	if a.matches != max(1, nth) || wait.IsClosed(a.done) {
 		return false
 	}
 	a.hit = &proxy.Hit{Link: proxy.Link{From: e.Node, To: e.Node}, Request: e.Request(), Outcome: outcome, At: time.Now()}

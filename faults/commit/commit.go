@@ -39,7 +39,7 @@ func kind(name, summary string, kills bool) fault.Kind {
 		Spec: fault.Spec{
 			Name: name, Summary: summary, Steps: kills, SteadyLoad: true,
 			Params: append([]fault.Param{fault.NodesParam("node", "any", "the nodes whose commits count")}, params...),
-			Needs:  fault.Needs{Lab: []lab.Capability{lab.Signals, lab.LocalProcesses}, Service: true},
+			Needs:  fault.Needs{Lab: []lab.Capability{lab.Signals, lab.LocalProcesses}},
 		},
 		Tactics: []fault.Tactic{{Target: fault.OnCommit, Params: "request=*"}},
 		New: func(p *fault.Params) fault.Injector {

@@ -12,7 +12,7 @@ const allOrNothingCheck = metrics.AllOrNothingCheck
 func allOrNothingChecker() Checker {
 	return Checker{
 		Name:       allOrNothingCheck,
-		Definition: "After a fault at one of its requests, an operation has made its undisturbed changes in the database once, or has failed and made none.",
+		Definition: "After a fault at one of its requests, an operation has made its undisturbed changes once, or has failed and made none.",
 		Title:      "An operation is half done",
 		Signature:  metrics.Signature(history.HalfDone),
 		Guarantee:  allOrNothingCheck,

@@ -65,7 +65,7 @@ func (l *requestLog) since(since time.Time) (all []proxy.Logged) {
 	for _, step := range l.sqlite.LogSince(since) {
 		all = append(all, proxy.Logged{
 			Link: proxy.Link{From: step.Node, To: step.Node}, Name: step.Request(), IsInTransaction: step.Step == sqlitecalls.Begin,
-			Sent: step.At, Ended: step.At, Response: history.ResponseOK, Outcome: proxy.Outcome(step.Outcome),
+			Sent: step.At, Ended: step.Ended, Response: history.ResponseOK, Outcome: proxy.Outcome(step.Outcome),
 		})
 	}
 	slices.SortStableFunc(all, func(a, b proxy.Logged) int { return a.Sent.Compare(b.Sent) })

@@ -64,7 +64,7 @@ func isTry(round schedule.Round) bool {
 	}
 	f := round.Faults[0]
 	request := f.Param("request")
-	return request != "" && request != "none" && f.Param("each") != "true" && (!f.Spec.Steps || sweep.Kills(f))
+	return request != "" && request != "none" && f.Param("each") != "true" && (!f.Spec.Steps || sweep.EndsCaller(f))
 }
 
 // search runs the sweep of a search.

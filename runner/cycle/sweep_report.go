@@ -124,8 +124,10 @@ func (s *sweepStage) excerpt(own *plan, p sweep.Problem) *recorder {
 	}
 	addEvidence(h, p, true)
 	until := max(p.Ended, w.Healed)
-	logged := proxy.WithoutHandshakes(s.requests.since(rec.started.Add(p.Began)))
-	h.Requests = slices.DeleteFunc(s.requests.describe(logged), func(r history.Request) bool { return r.Sent > until })
+	logged := proxy.WithoutHandshakes(s.requests.since(time.Time{}))
+	h.Requests = slices.DeleteFunc(s.requests.describe(logged), func(r history.Request) bool {
+		return r.Sent > until || r.Sent < p.Began && (r.Outcome == "" || r.Ended < p.Began) // A worker may have waited for the job.
+	})
 	return rec
 }
 

@@ -5,7 +5,6 @@ import (
 
 	"chaosctl/faults/fault"
 	"chaosctl/runner/schedule"
-	"chaosctl/runner/sweep"
 )
 
 // addCaller adds the faults on the node that waits for a response.
@@ -26,10 +25,10 @@ func (p requestPlace) atCaller(m *move, f fault.Fault) fault.Fault {
 	return m.with(m.aimed(f, m.cluster.selector(p.From)), p.params(m))
 }
 
-// addEndOfCaller adds the target that ends a caller under load, while it waits for the response. The sweep kills it during one operation.
+// addEndOfCaller adds the target that ends a caller under load, while it waits for the response. The sweep ends it during one operation.
 func (p requestPlace) addEndOfCaller(s *service, t *tactic) {
 	underLoad := p.target(s, t, "", func(m *move, f fault.Fault) { m.put(m.lasting(p.atCaller(m, f), briefDown), 0) })
-	if isSwept := !s.IsRestless && s.Surveys && sweep.Kills(t.variants[0]); p.isUrgent && !p.IsRead && !isSwept {
+	if isSwept := !s.IsRestless && s.Surveys; p.isUrgent && !p.IsRead && !isSwept {
 		underLoad.priority = early
 	}
 	s.table.add(underLoad, atCallers, p.Link())

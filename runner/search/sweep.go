@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/faults/commit"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics"
@@ -44,8 +45,8 @@ type Sweep struct {
 func (g *Generator) Sweep() *Sweep {
 	w := &Sweep{service: g.service, order: sweep.Order{Roles: map[string]sweep.Role{}}}
 	for _, t := range g.tacticsFor(fault.OnRequest, fault.OnHTTPRequest, fault.OnFallibleRequest, fault.OnCaller, fault.OnCommit, fault.OnPair) {
-		kills := sweep.Kills(t.variants[0])
-		if t.target == fault.OnCaller && !kills || kills && slices.Contains(g.Without, "kill") {
+		kills := sweep.EndsCaller(t.variants[0])
+		if t.target == fault.OnCaller && !kills || t.kind == commit.KillName && slices.Contains(g.Without, "kill") {
 			continue
 		}
 		for i, f := range t.variants {
@@ -77,7 +78,7 @@ func (g *Generator) Sweep() *Sweep {
 func (w *Sweep) Next(number int, remaining time.Duration, hasOwnCluster bool) (_ Cycle, _ sweep.Order, ok bool) {
 	limit := remaining
 	isVerdictWaiting := w.table.awaits(forVerdict) || len(w.table.guarantees) < 2
-	if w.running > 0 && hasOwnCluster && !isVerdictWaiting {
+	if w.running > 0 && hasOwnCluster && !isVerdictWaiting && remaining < w.For-w.For/cycleShare {
 		return w.nextOfKills(remaining / sweepShare)
 	}
 	if !hasOwnCluster && !w.hasFailed {
@@ -95,7 +96,8 @@ func (w *Sweep) Next(number int, remaining time.Duration, hasOwnCluster bool) (_
 	return w.cycleFor(limit - w.start), w.order, true
 }
 
-// nextOfKills lets a further cluster take the kills of a sweep that is still running, from the last one on.
+// nextOfKills lets a further cluster take the kills of a sweep that is still running after a quarter of the time, from
+// the last one on.
 func (w *Sweep) nextOfKills(limit time.Duration) (_ Cycle, _ sweep.Order, ok bool) {
 	if len(w.kills) == 0 || !w.Elastic || limit < w.speed.setUp+leastSweep {
 		return Cycle{}, sweep.Order{}, false

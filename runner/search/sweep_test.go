@@ -53,19 +53,30 @@ func TestSharedRoundsReplaceTheSweepAtAFixedRate(t *testing.T) {
 	}
 }
 
-func TestCallerIsFirstStoppedWhileItsOperationRunsAlone(t *testing.T) {
-	for _, s := range shop().run(t, shopConfig(t, 1), 60).schedules {
-		for _, round := range s.Rounds {
-			if len(round.Faults) == 0 || round.Faults[0].Spec.Name != "stop" || round.Faults[0].Param("request") != "POST /messages/*" {
-				continue
-			}
-			if round.Operation() != "order" {
-				t.Errorf("the first stop is in %s", s.Text)
-			}
-			return
-		}
+func TestFurtherClusterTakesTheKillsOfALongSweep(t *testing.T) {
+	config := shopConfig(t, 1)
+	config.Elastic = true
+	g := search.New(config)
+	w := g.Sweep()
+	_, order, _ := w.Next(1, config.For, true)
+	if !slices.ContainsFunc(order.Outcomes, func(o sweep.Outcome) bool { return o.Name == "stop" }) || order.IsExtra {
+		t.Errorf("the first cycle has %+v", order)
 	}
-	t.Error("the worker was never stopped at its request")
+	if _, _, isDue := w.Next(2, config.For/2, true); isDue {
+		t.Error("the kills come before the tests of the guarantees")
+	}
+	c := shop()
+	for range 10 {
+		c.runCycles(t, config, g, g.Next(config.For, search.MaxCycles))
+	}
+	_, order, isDue := w.Next(2, config.For/2, true)
+	isCheap := func(o sweep.Outcome) bool { return o.Name != "kill" && o.Name != "stop" }
+	if !isDue || !order.IsExtra || slices.ContainsFunc(order.Outcomes, isCheap) {
+		t.Errorf("the further cycle has %+v", order)
+	}
+	if _, _, isDue := w.Next(3, config.For/2, true); isDue {
+		t.Error("a third cluster sweeps too")
+	}
 }
 
 func TestRequestToAnOptionalRoleFailsBeyondTheLimit(t *testing.T) {

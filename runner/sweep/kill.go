@@ -8,8 +8,8 @@ import (
 // delaysKill reports whether a plan is a kill that must wait for the verdict on an earlier try. The restart could repair that, or end the
 // work that the process still owes it. The repeat of a kill waits only for other faults, and so ages beside its suspect.
 func (s *stage) delaysKill(ctx context.Context, p *plan) bool {
-	return Kills(p.Fault) && slices.ContainsFunc(s.unjudged, func(t *try) bool {
-		if p.original != nil && Kills(t.plan.Fault) {
+	return EndsCaller(p.Fault) && slices.ContainsFunc(s.unjudged, func(t *try) bool {
+		if p.original != nil && EndsCaller(t.plan.Fault) {
 			return false
 		}
 		differences := s.examine(ctx, t, true)

@@ -57,16 +57,14 @@ func (o Outcome) needsResponse() bool {
 	return slices.ContainsFunc(o.Fault.Spec.Params, func(p fault.Param) bool { return p.Name == "response" })
 }
 
-// Kills reports whether a fault at a request ends its caller at once.
-func Kills(f fault.Fault) bool { return f.Spec.Name == "kill" || f.Spec.Name == commit.KillName }
+// EndsCaller reports whether a fault at a request ends the node that has sent it.
+func EndsCaller(f fault.Fault) bool {
+	return slices.Contains([]string{"kill", "stop", commit.KillName}, f.Spec.Name)
+}
 
 // ID is equal for the rounds of one plan in all cycles.
 func (r Round) ID() string {
-	f, err := r.Fault.With(map[string]string{"wait": faultTime.String(), "for": faultTime.String()})
-	if err != nil {
-		f = r.Fault
-	}
-	return r.Operation + " " + f.Brief()
+	return r.Operation + " " + withParams(r.Fault, map[string]any{"wait": faultTime, "for": faultTime}).Brief()
 }
 
 // Aim returns the place of the round. The request of a race is its pair.
@@ -139,9 +137,9 @@ func (o *Order) choicesAt(r Request) (all []choice) {
 	for _, outcome := range o.Outcomes {
 		switch {
 		case (outcome.Target == fault.OnCommit) != r.isOfSQLite(), r.isOfSQLite() && r.IsInTransaction:
-		case Kills(outcome.Fault):
+		case EndsCaller(outcome.Fault):
 			if r.isChange() && !r.IsOneWay {
-				last = append(last, choice{Outcome: outcome, tier: kills})
+				last = append(last, choice{Outcome: outcome, tier: kills + countIf(outcome.Fault.Name == "stop")})
 			}
 		case outcome.Target == fault.OnPair, outcome.Target == fault.OnHTTPRequest && !r.IsHTTP, r.IsOneWay && outcome.needsResponse():
 		case outcome.Target == fault.OnFallibleRequest:
@@ -202,8 +200,11 @@ func (o *Order) plansAt(p point, patience time.Duration) (plans []*plan) {
 		f = withParams(f, map[string]any{f.Aim(len(o.Roles), 0).Param: "any"})
 		f = withParams(f, map[string]any{
 			f.Aim(len(o.Roles), 0).Param: from.Selector, "peers": o.Roles[p.To].Selector, "direction": "out",
-			"nth": p.Nth, "count": 1, "wait": patience, "for": max(faultTime, patience),
+			"nth": p.Nth, "count": 1, "wait": patience,
 		})
+		if !EndsCaller(f) {
+			f = withParams(f, map[string]any{"for": max(faultTime, patience)})
+		}
 		target := fmt.Sprintf("%s%s → %s: %s: %s", profile.RequestPrefix, p.From, p.To, p.Name, c.Name)
 		if c.error != "" {
 			f = withParams(f, map[string]any{"error": c.error})

@@ -36,6 +36,8 @@ type pair struct {
 	waived []string
 	// hasSuspect ends the round of its first holds, whose others would mostly leave the same damage.
 	hasSuspect bool
+	// sharesThread is set once a hold has kept the second step from any progress.
+	sharesThread bool
 	timing
 	errors []history.Race
 }
@@ -55,7 +57,8 @@ func (s *stage) tryPair(ctx context.Context, p *plan, plan race.Plan) {
 	if len(pair.traces[firstBefore]) == 0 {
 		missed = errors.New("the step was not acknowledged, or has sent no request")
 	}
-	for i, at := range holds {
+	for i := 0; i < len(holds); i++ {
+		at := holds[i]
 		isLeftForLater := pair.hasSuspect && plan.Holds == race.FirstHolds && s.order != nil
 		if !s.goesOn(ctx) || i > 0 && (s.Elapsed() > s.Until || isLeftForLater) {
 			break
@@ -65,6 +68,9 @@ func (s *stage) tryPair(ctx context.Context, p *plan, plan race.Plan) {
 		own.hold = &at
 		if s.tryRace(ctx, &own, pair, window) {
 			missed = nil
+		}
+		if pair.sharesThread && p.hold == nil && !slices.Contains(pair.tried, pair.lockstep()) {
+			holds = slices.Insert(holds, i+1, pair.lockstep())
 		}
 		s.review(ctx)
 	}
@@ -83,6 +89,18 @@ func (s *stage) tryPair(ctx context.Context, p *plan, plan race.Plan) {
 	if len(pair.waived) > 0 && needsInvariants && s.order != nil && !s.hasOpenSuspect() {
 		s.result.HasEnded = true
 	}
+}
+
+// lockstep returns the hold for which both steps are sent at once. It has no number.
+//
+// Suppose that two steps share one connection to Redis, or one thread. While a write of the first is held, the second cannot even read.
+// So the first request of both is held instead, until the other step has caught up. They then take turns, and each checks before either writes.
+func (p *pair) lockstep() race.Request {
+	trace := p.traces[firstBefore][len(p.traces[firstBefore])-1]
+	if len(trace) == 0 {
+		return race.Request{}
+	}
+	return trace[0]
 }
 
 func (p *pair) orderOfSecond() string {

@@ -211,18 +211,26 @@ func (s *stage) runRace(ctx context.Context, p *pair, at race.Request, window Ra
 	r, isSameRequest := s.runPair(ctx, p, func(first, second *side) {
 		held, release := window.Hold(at)
 		first.send(s.Elapsed())
+		isLockstep := at.Nth == 0
+		if isLockstep {
+			second.send(s.Elapsed())
+		}
 		select {
 		case <-held:
 		case <-first.responded:
 		}
 		evidence.Held = s.Elapsed()
-		second.send(evidence.Held)
+		if !isLockstep {
+			second.send(evidence.Held)
+		}
 		waitsForLock := func(q Request) bool { return q.IsOpen && !q.IsOfWorker && s.Elapsed()-q.Sent > lockTime }
 		for !wait.Within(second.responded, lockTime/2) {
 			if s.Elapsed()-evidence.Held > p.patience() || slices.ContainsFunc(s.RequestsSince(evidence.Held), waitsForLock) {
 				break
 			}
 		}
+		isAnswered := func(q Request) bool { return !q.IsOpen && canBeHeld(q) && !q.isOfSQLite() }
+		p.sharesThread = p.sharesThread || !wait.IsClosed(second.responded) && !slices.ContainsFunc(s.RequestsSince(evidence.Held), isAnswered)
 		evidence.Released = s.Elapsed()
 		hit = release()
 		<-first.responded

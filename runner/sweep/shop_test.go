@@ -29,7 +29,7 @@ type shop struct {
 	changes                 []timedChange
 	stored                  map[string]bool
 	fault                   *injection
-	isDown                  bool
+	isDown, isKilled        bool
 	restarts                int
 	problems                []sweep.Problem
 }
@@ -52,6 +52,9 @@ func (i *injection) End() (string, error)    { return i.window, nil }
 
 // request returns whether the server has got it, and whether the caller has learned that.
 func (s *shop) request(name string) (isDone, isAnswered bool) {
+	if s.isKilled {
+		return false, false
+	}
 	time.Sleep(5 * time.Millisecond)
 	s.requests = append(s.requests, sweep.Request{Request: race.Request{From: "web", To: "db", Name: name}, Sent: s.Elapsed()})
 	f := s.fault
@@ -60,7 +63,8 @@ func (s *shop) request(name string) (isDone, isAnswered bool) {
 	}
 	f.hasHit = true
 	close(f.healed)
-	return f.Fault.Name == "drop_acks", false
+	s.isKilled = f.Fault.Name == "kill"
+	return f.Fault.Name == "drop_acks" || s.isKilled, false
 }
 
 // write inserts a row into each of some tables in one request, unless the key has it. It reports whether the caller has learned that.
@@ -105,7 +109,7 @@ func (s *shop) resize(id, size int) {
 func (s *shop) attempt(key string) history.Operation {
 	op := history.Operation{ID: "order", Index: s.attempts, Key: key, Outcome: history.Unknown, Code: 500}
 	s.attempts++
-	if !s.isDown && s.order(s, key) {
+	if !s.isDown && s.order(s, key) && !s.isKilled {
 		op.Outcome, op.Code = history.OK, 200
 	}
 	return op
@@ -151,13 +155,13 @@ func (s *shop) Report(_ context.Context, p sweep.Problem) bool {
 }
 
 func (s *shop) Restart(context.Context) bool {
-	s.isDown = false
+	s.isDown, s.isKilled = false, false
 	s.restarts++
 	return true
 }
 
 func (s *shop) Elapsed() time.Duration           { return time.Since(s.began) }
-func (s *shop) FindExit() (isDown, isCrash bool) { return s.isDown, s.isDown }
+func (s *shop) FindExit() (isDown, isCrash bool) { return s.isDown || s.isKilled, s.isDown }
 func (s *shop) Rotation() (int, func() bool)     { return 1, nil }
 func (s *shop) TakeSources() []string            { return nil }
 func (s *shop) Suspect(history.Effect)           {}

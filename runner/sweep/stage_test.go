@@ -1,6 +1,7 @@
 package sweep_test
 
 import (
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -14,11 +15,11 @@ import (
 
 const limit = 5 * time.Second
 
-// search sweeps a shop with lost responses and lost requests, until a time after which no try is judged.
-func search(t *testing.T, cutoff time.Duration, order func(s *shop, key string) bool) (*shop, sweep.Result) {
+// search sweeps a shop with lost responses, lost requests and some further faults, until a time after which no try is judged.
+func search(t *testing.T, cutoff time.Duration, order func(s *shop, key string) bool, further ...string) (*shop, sweep.Result) {
 	t.Helper()
 	o := &sweep.Order{Roles: map[string]sweep.Role{"web": {Name: "web", Selector: "0"}, "db": {Name: "db", Selector: "1"}}}
-	for _, name := range []string{"drop_acks", "reset_connections"} {
+	for _, name := range append([]string{"drop_acks", "reset_connections"}, further...) {
 		f, err := fault.Parse(faults.Builtin(), name)
 		if err != nil {
 			t.Fatal(err)
@@ -200,6 +201,50 @@ func TestDamageWithoutItsTimeIsUnproven(t *testing.T) {
 		unproven := result.Database.Unproven
 		if len(s.problems) > 0 || len(unproven) != 1 || unproven[0].Kind() != history.Incomplete {
 			t.Errorf("it finds %q, and leaves %+v open", s.found(), unproven)
+		}
+	})
+}
+
+// completesInMemory repeats each write until it has an answer, so only the end of its process can leave half of an order.
+func completesInMemory(s *shop, key string) bool {
+	if s.stored["orders"+key] {
+		return true
+	}
+	for _, table := range []string{"orders", "items"} {
+		for !s.write(key, table) && !s.isKilled {
+			time.Sleep(time.Millisecond)
+		}
+	}
+	return true
+}
+
+func TestKillIsJudgedAfterTheRestart(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s, _ := search(t, time.Minute, completesInMemory, "kill")
+		if want := "kill at INSERT INTO orders: half done"; s.found() != want {
+			t.Errorf("found %q, want %q", s.found(), want)
+		}
+		s, _ = search(t, time.Minute, func(s *shop, key string) bool { return s.write(key, "orders", "items") }, "kill")
+		if s.found() != "" || s.restarts != 1 {
+			t.Errorf("with a transaction, found %q after %d restarts", s.found(), s.restarts)
+		}
+	})
+}
+
+func TestResultNamesTheWritesWithoutAFault(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		isSlow := func(s *shop, key string) bool {
+			time.Sleep(time.Second)
+			return s.write(key, "orders") && s.write(key, "items")
+		}
+		_, result := search(t, 6500*time.Millisecond, isSlow)
+		if want := []string{"a fault at web → db: INSERT INTO items in order"}; !slices.Equal(result.Untested, want) || result.Rest < time.Second {
+			t.Errorf("%q need %v, want %q", result.Untested, result.Rest, want)
+		}
+		if _, result = search(t, time.Minute, isSlow); len(result.Untested) > 0 {
+			t.Errorf("with enough time, %q are untested", result.Untested)
 		}
 	})
 }

@@ -68,7 +68,7 @@ func (s *stage) try(ctx context.Context, p *plan) {
 		s.skip(p)
 		return
 	}
-	if p.isLate || Kills(p.Fault) {
+	if p.isLate || EndsCaller(p.Fault) {
 		s.awaitWorkers(ctx)
 	}
 	s.clearLast()
@@ -84,12 +84,12 @@ func (s *stage) try(ctx context.Context, p *plan) {
 	last := tries[len(tries)-1]
 	if hasHit {
 		s.begin(tries...)
-		if Kills(p.Fault) && !s.restartCaller(ctx, tries) {
+		if EndsCaller(p.Fault) && !s.restartCaller(ctx, tries) {
 			return
 		}
 		last.broken = s.brokenSince(ctx, before, tries[0].began)
 	}
-	if (last.last().Code == 0 && last.sawError || p.isLate) && !Kills(p.Fault) {
+	if (last.last().Code == 0 && last.sawError || p.isLate) && !EndsCaller(p.Fault) {
 		wait.Sleep(ctx, exitDelay/time.Duration(1+countIf(p.isLate)))
 	}
 	if s.handleExit(ctx) {
@@ -129,7 +129,7 @@ func (s *stage) disturb(ctx context.Context, p *plan, o *subject) (tries []*try,
 		}
 		t.sawError = !t.isAcknowledged()
 		tries = append(tries, t)
-		if Kills(p.Fault) && t.sawError && !t.isDeclined() { // The client may learn of the kill before its fault has the evidence.
+		if EndsCaller(p.Fault) && t.sawError && !t.isDeclined() { // The client may learn of the kill before its fault has the evidence.
 			wait.For(ctx, active.Healed())
 		}
 		isSure := s.order != nil && !o.isMixed()

@@ -15,7 +15,7 @@ const maxLogged = 8000
 // Logged is a Begin or a Commit of a node.
 type Logged struct {
 	Event
-	At time.Time
+	At, Ended time.Time
 	// Outcome is set if a fault has hit it.
 	Outcome string
 }
@@ -46,6 +46,7 @@ func (w *Watcher) LogOutcome(e Event, outcome string) {
 	for i, l := range slices.Backward(w.log) {
 		if l.Path == e.Path && l.Request() == e.Request() {
 			w.log[i].Outcome = outcome
+			w.log[i].Ended = time.Now()
 			return
 		}
 	}
@@ -68,7 +69,7 @@ func (w *Watcher) addToLog(e Event) (node int) {
 	}
 	if node >= 0 && e.Step != End {
 		e.Node = node
-		w.log = append(w.log, Logged{Event: e, At: time.Now()})
+		w.log = append(w.log, Logged{Event: e, At: time.Now(), Ended: time.Now()})
 	}
 	return node
 }

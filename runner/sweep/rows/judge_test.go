@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"chaosctl/cluster/feed"
 	"chaosctl/internal/input/opkey"
 	"chaosctl/runner/sweep/rows"
 )
@@ -24,6 +25,7 @@ func changesOf(t *testing.T, text string, run int) (all []rows.Change) {
 		line, c.IsLate = strings.CutPrefix(strings.TrimSpace(line), "late ")
 		var sides string
 		c.Table, sides, _ = strings.Cut(line, " ")
+		c.Class = map[string]feed.Class{"charges": feed.Object, "mails": feed.Message}[c.Table]
 		before, after, _ := strings.Cut(sides, " > ")
 		for row, side := range map[*rows.Row]string{&c.Old: before, &c.New: after} {
 			var err error
@@ -57,6 +59,9 @@ func TestJudge(t *testing.T) {
 		nextVote = "polls {'id':1,'votes':ID2,'last':'KEY'} > {'id':1,'votes':ID3,'last':'KEY-b'}\n"
 		paidAt   = "orders {'id':ID} > {'id':ID,'paid_at':'NOW'}\n"
 		cursor   = "shops {'id':1,'last':PREVIOUS} > {'id':1,'last':ID}\n"
+		charge   = "charges - > {'id':'ch_ID','for':'KEY'}\n"
+		recharge = "charges - > {'id':'ch_9ID','for':'KEY'}\n"
+		mail     = "mails - > {'id':'ID','to':'KEY'}\n"
 		cancel   = "orders {'id':ID,'status':'new'} > {'id':ID,'status':'canceled'}\n"
 	)
 	for _, c := range []struct {
@@ -120,6 +125,15 @@ func TestJudge(t *testing.T) {
 			name: "a number that a recount has mended", usual: order + stock, got: order,
 			try: rows.Try{Later: rows.Movements(changesOf(t, stock, 9))},
 		},
+		{name: "an order without its charge", usual: order + charge, got: order, want: "lacks charges"},
+		{name: "a second charge that no step shows", usual: order + charge, got: order + charge + recharge, try: rows.Try{IsOwnRetry: true}, want: "extra charges"},
+		{name: "a second charge that is refunded", usual: order + charge, got: order + charge + recharge + "charges {'id':'ch_ID'} > -"},
+		{
+			name: "a canceled order that keeps its charge", usual: order + charge, got: order + charge + cancel + second + recharge,
+			try: rows.Try{SawError: true}, want: "extra charges",
+		},
+		{name: "a second mail", usual: order + mail, got: order + mail + strings.Replace(mail, "ID", "9ID", 1)},
+		{name: "a missing mail", usual: order + mail, got: order, want: "lacks mails"},
 		{name: "a leftover that no step shows", usual: order + item, got: second + order + item, try: rows.Try{SawError: true, IsOwnRetry: true}},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -110,8 +110,7 @@ func interfaces() packages {
 // mechanisms act on processes, disks and packets, and know no particular system, lab or fault.
 func mechanisms() packages {
 	return packages{
-		"internal", "cluster/disk", "cluster/feed", "cluster/hook", "cluster/process", "cluster/sandbox", "cluster/sqlstate",
-		"faults/commit", "faults/proxy",
+		"internal", "cluster/disk", "cluster/feed", "cluster/hook", "cluster/process", "cluster/sandbox", "cluster/sqlstate", "faults/proxy",
 	}
 }
 
@@ -142,7 +141,7 @@ func restrictions() []restriction {
 		},
 		{
 			of: packages{"runner"}, except: inRunner("campaign", "catalog", "natsengine", "tools", "workload", "plugin"),
-			only:   slices.Concat(foundation, engine(), packages{"cluster/hosts", "metrics"}),
+			only:   slices.Concat(foundation, engine(), packages{"cluster/hosts", "faults/commit", "metrics"}),
 			reason: "the engine gets built-ins from a registry, and stores nothing",
 		},
 		{of: foundation, only: append(foundation, "metrics"), reason: "interfaces and mechanisms know no built-in"},

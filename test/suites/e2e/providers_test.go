@@ -45,5 +45,5 @@ func TestRepeatedCallsOfACorrectShopPass(t *testing.T) {
 		rounds = append(rounds, strings.TrimSuffix(aloneWith("order", "drop_acks", request), " with(burst=1)"))
 	}
 	s := p.ask(0, "run", "--system", "payments.yaml", "--cycles", "1", "--schedule", strings.Join(rounds, " then at once ")+" with(burst=1)")
-	wantPhrases(t, "the notes", strings.Join(s.Notes, "\n"), "order sends a mail or message twice", "shop → mail: DATA")
+	wantPhrases(t, "the listed differences", strings.Join(s.Database.DescribeDifferences(), "\n"), "order is done twice", "too much in shop → mail: DATA")
 }

@@ -56,7 +56,7 @@ func checkerConditions() map[string]string {
 		"resurrected":         "`converges` or `durable`",
 		"duplicate":           "always; for ids, `converges`",
 		"wrong_responses":     "always, if a request has [`always`](descriptions.md#check-a-response-and-save-its-values)",
-		"all_or_nothing":      "an SQL database, unless [`all_or_nothing`](half-done.md#accept-a-difference) is `false`",
+		"all_or_nothing":      "a [store](half-done.md#the-state), unless [`all_or_nothing`](half-done.md#accept-a-difference) is `false`",
 		"provider_duplicates": "always, if an external role [creates objects](half-done.md#duplicates)",
 		"service_assertions":  "always, if the service has [assertions](clients.md#assertions)",
 		"recovery_time":       "always, unless `--max-recovery` is 0",
