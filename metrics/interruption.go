@@ -62,7 +62,7 @@ func (i Interruption) Condition() (before, after string) {
 	case "kill":
 		return "if the caller is killed before the response to", ""
 	case "sqlite_kill":
-		return "if the caller is killed right after", ""
+		return "if the caller is killed at", ""
 	case "I/O error":
 		return "if", "gets an I/O error"
 	case "stop":

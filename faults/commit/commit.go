@@ -25,8 +25,8 @@ const ioError proxy.Outcome = "I/O error"
 func Kinds() []fault.Kind {
 	failing := kind("sqlite_error", "let a commit of SQLite fail with an I/O error", false)
 	failing.Spec.Params = append(failing.Spec.Params, fault.DurationParam("for", "10s", "the longest time of the fault"))
-	killing := kind(KillName, "kill a node (SIGKILL) at the end of a commit of SQLite", true)
-	killing.Spec.Params = append(killing.Spec.Params, fault.DownParam())
+	killing := kind(KillName, "kill a node (SIGKILL) at a commit of SQLite", true)
+	killing.Spec.Params = append(killing.Spec.Params, place.WhenParam(), fault.DownParam())
 	killing.Spec.ConflictKey = "process"
 	return []fault.Kind{failing, killing}
 }
@@ -44,7 +44,10 @@ func kind(name, summary string, kills bool) fault.Kind {
 		Tactics: []fault.Tactic{{Target: fault.OnCommit, Params: "request=*"}},
 		New: func(p *fault.Params) fault.Injector {
 			p.OmitDefault("nth")
-			return injector{nodes: p.Nodes("node"), request: p.Text("request"), nth: p.Number("nth", 1, place.MaxCount), wait: p.Duration("wait"), kills: kills}
+			return injector{
+				nodes: p.Nodes("node"), request: p.Text("request"), nth: p.Number("nth", 1, place.MaxCount), wait: p.Duration("wait"),
+				kills: kills, isBefore: kills && place.IsBefore(p),
+			}
 		},
 	}
 }
@@ -54,7 +57,8 @@ type injector struct {
 	request string
 	nth     int
 	wait    time.Duration
-	kills   bool
+
+	kills, isBefore bool
 }
 
 // Inject returns at once for an error, and after the hit for a kill.
@@ -77,7 +81,11 @@ func (in injector) Inject(ctx context.Context, t fault.Target) (fault.Injection,
 	}
 	killed := make(chan struct{})
 	defer close(killed)
-	a := target.arm(sqlitecalls.End, proxy.ResponseHeld, func() syscall.Errno {
+	step, outcome := sqlitecalls.End, proxy.ResponseHeld
+	if in.isBefore {
+		step, outcome = sqlitecalls.Commit, proxy.RequestLost
+	}
+	a := target.arm(step, outcome, func() syscall.Errno {
 		<-killed
 		return 0
 	})

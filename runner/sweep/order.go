@@ -127,25 +127,25 @@ func (p point) String() string {
 // choice is an outcome for one request.
 type choice struct {
 	Outcome
-	error string
-	tier  int
+	// variant has the further parameters of its fault, such as the error.
+	variant map[string]any
+	tier    int
 }
 
 // choicesAt returns the outcomes that a request can really get, in their order.
-func (o *Order) choicesAt(r Request) (all []choice) {
+func (o *Order) choicesAt(p point) (all []choice) {
+	r := p.Request
 	var last []choice
 	for _, outcome := range o.Outcomes {
 		switch {
 		case (outcome.Target == fault.OnCommit) != r.isOfSQLite(), r.isOfSQLite() && r.IsInTransaction:
 		case EndsCaller(outcome.Fault):
-			if r.isChange() && !r.IsOneWay {
-				last = append(last, choice{Outcome: outcome, tier: kills + countIf(outcome.Fault.Name == "stop")})
-			}
+			last = append(last, endsAt(p, outcome)...)
 		case outcome.Target == fault.OnPair, outcome.Target == fault.OnHTTPRequest && !r.IsHTTP, r.IsOneWay && outcome.needsResponse():
 		case outcome.Target == fault.OnFallibleRequest:
 			for i, name := range r.Errors {
 				outcome.IsMinor = i > 0
-				all = append(all, choice{Outcome: outcome, error: name})
+				all = append(all, choice{Outcome: outcome, variant: map[string]any{"error": name}})
 			}
 		default:
 			all = append(all, choice{Outcome: outcome})
@@ -161,6 +161,20 @@ func (o *Order) choicesAt(r Request) (all []choice) {
 		all[i].tier = tierOf(r, i == lostResponse, i == refusal, all[i].IsMinor)
 	}
 	return append(all, last...)
+}
+
+// endsAt returns the ways in which an outcome can end the caller. A serving node that works after its response may have that job only in
+// its memory, so it is also killed before the change.
+func endsAt(p point, outcome Outcome) []choice {
+	switch {
+	case !p.isChange() || p.IsOneWay:
+		return nil
+	case outcome.Fault.Name == "stop":
+		return []choice{{Outcome: outcome, tier: otherOutcomes}}
+	case p.isLate && !p.IsOfWorker:
+		return []choice{{Outcome: outcome, tier: kills, variant: map[string]any{"when": "before"}}, {Outcome: outcome, tier: kills}}
+	}
+	return []choice{{Outcome: outcome, tier: kills}}
 }
 
 func (r Request) isChange() bool { return !r.IsRead && !r.IsInTransaction && !r.IsHandshake }
@@ -192,7 +206,7 @@ func (o *Order) plansAt(p point, patience time.Duration) (plans []*plan) {
 	if !hasCaller {
 		return nil
 	}
-	for i, c := range o.choicesAt(p.Request) {
+	for i, c := range o.choicesAt(p) {
 		if c.tier >= kills && p.Nth > mostEqual {
 			continue
 		}
@@ -206,9 +220,9 @@ func (o *Order) plansAt(p point, patience time.Duration) (plans []*plan) {
 			f = withParams(f, map[string]any{"for": max(faultTime, patience)})
 		}
 		target := fmt.Sprintf("%s%s → %s: %s: %s", profile.RequestPrefix, p.From, p.To, p.Name, c.Name)
-		if c.error != "" {
-			f = withParams(f, map[string]any{"error": c.error})
-			target += ", " + c.error
+		f = withParams(f, c.variant)
+		for _, value := range c.variant {
+			target += fmt.Sprint(", ", value)
 		}
 		need := ""
 		if c.tier == atCommits && p.Nth <= mostEqual {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 	"chaosctl/runner/load/application"
@@ -219,7 +220,22 @@ func (s *stage) attempt(ctx context.Context, r *run, afterStep func(*run), send 
 	}))
 	r.attempts = append(r.attempts, op)
 	s.register(r.attempts[0].Index, r)
+	if hasTimedOut := op.Code == 0 && op.Outcome == history.Unknown && op.Returned-op.Invoked > idleWindow; hasTimedOut {
+		s.awaitHandler(ctx)
+	}
 	endStep()
+}
+
+// awaitHandler follows a step whose client has given up. The application may go on with it, and the next run would get its changes.
+func (s *stage) awaitHandler(ctx context.Context) {
+	const silence = idleWindow / 2
+	isOfHandler := func(q Request) bool { return !q.IsOfWorker }
+	for end := min(s.Elapsed()+s.Limit/2, s.Cutoff); s.Elapsed() < end; {
+		since := s.Elapsed()
+		if !wait.Sleep(ctx, silence) || !slices.ContainsFunc(s.RequestsSince(since), isOfHandler) {
+			return
+		}
+	}
 }
 
 // collect reads the changes, given the run whose step has just ended, or nil.

@@ -240,7 +240,7 @@ func TestResultNamesTheWritesWithoutAFault(t *testing.T) {
 			return s.write(key, "orders") && s.write(key, "items")
 		}
 		_, result := search(t, 6500*time.Millisecond, isSlow)
-		if want := []string{"a fault at web → db: INSERT INTO items in order"}; !slices.Equal(result.Untested, want) || result.Rest < time.Second {
+		if want := []string{"a fault at web → db: INSERT INTO orders in order"}; !slices.Equal(result.Untested, want) || result.Rest < time.Second {
 			t.Errorf("%q need %v, want %q", result.Untested, result.Rest, want)
 		}
 		if _, result = search(t, time.Minute, isSlow); len(result.Untested) > 0 {

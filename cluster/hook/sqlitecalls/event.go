@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"path/filepath"
 	"regexp"
+
+	"chaosctl/internal/linux/procs"
 )
 
 var number = regexp.MustCompile(`\d{2,}`)
@@ -20,3 +22,6 @@ func (e Event) Request() string {
 
 // ReachablePath returns the path by which this process reaches the database, while the thread waits.
 func (e Event) ReachablePath() string { return fmt.Sprintf("/proc/%d/root%s", e.Thread, e.Path) }
+
+// isAlive is false for a step whose thread has been killed, and so has lost its lock.
+func (e Event) isAlive() bool { return procs.HasThread(e.Thread, e.Thread) }

@@ -63,7 +63,7 @@ type Watcher struct {
 	mu        sync.Mutex
 	followers []*Follower
 	// reached has the last step of each open transaction, by its database. Only one at a time can have the lock.
-	reached map[string]Step
+	reached map[string]Event
 
 	runs  func() []lab.Process // It is nil before BeginLog.
 	nodes map[int]int          // by thread
@@ -133,16 +133,16 @@ func (w *Watcher) Decide(call seccomp.Call) seccomp.Decision {
 // advance needs mu, and reports false if the call only looks like a step. A commit writes many frames, and the last connection to a
 // database in WAL mode takes the pending byte when it closes.
 func (w *Watcher) advance(e Event, isFrame bool) bool {
-	last := w.reached[e.Path]
+	last := w.reached[e.Path].Step
 	switch {
-	case e.Step == Begin && last == Commit: // It waits for another transaction.
+	case e.Step == Begin && last == Commit && w.reached[e.Path].isAlive(): // It waits for another transaction.
 		return true
 	case e.Step == Commit && (last == Commit || last != Begin && !isFrame):
 		return false
 	case w.reached == nil:
-		w.reached = map[string]Step{}
+		w.reached = map[string]Event{}
 	}
-	w.reached[e.Path] = e.Step
+	w.reached[e.Path] = e
 	return e.Step != End || last == Commit
 }
 

@@ -26,6 +26,17 @@ func RequestParams(help string, wait time.Duration) []fault.Param {
 	}
 }
 
+// WhenParam declares the parameter for IsBefore.
+func WhenParam() fault.Param {
+	return fault.Param{Name: "when", Default: "after", Range: "after or before", Help: "with request: the node ends after its effect, or before it"}
+}
+
+// IsBefore reports whether a kill keeps its request from having an effect.
+func IsBefore(p *fault.Params) bool {
+	p.OmitDefault("when")
+	return p.Choice("when", "after", "before") == "before"
+}
+
 // ReadRequest reads the parameters of RequestParams, and reports whether the fault aims at a request. If not, it rejects those of some
 // parameters that differ from their defaults.
 func ReadRequest(p *fault.Params, dependent []fault.Param) (rule proxy.Rule, isAimed bool) {

@@ -20,6 +20,10 @@ func AtRequest(plain fault.Kind) fault.Kind {
 	k := plain
 	added := append(place.RequestParams("hit the node that sends this request, after its effect and before the response", 5*time.Second),
 		fault.NodeSetParam("peers", "all", "with request: the nodes that get it"))
+	canPrecede := plain.Spec.Name == Kill().Spec.Name
+	if canPrecede {
+		added = append(added, place.WhenParam())
+	}
 	k.Spec.Params = append(k.Spec.Params, added...)
 	k.Tactics = append(k.Tactics, fault.Tactic{Target: fault.OnCaller, Params: "request=*"})
 	k.New = func(p *fault.Params) fault.Injector {
@@ -29,6 +33,9 @@ func AtRequest(plain fault.Kind) fault.Kind {
 			return unaimed
 		}
 		rule.Outcome = proxy.ResponseHeld
+		if canPrecede && place.IsBefore(p) {
+			rule.Outcome = proxy.RequestLost
+		}
 		rule.Count = 1
 		a := atRequest{plain: plain, rule: rule, callers: p.Nodes("node")}
 		p.Need(lab.Connections)
@@ -100,9 +107,12 @@ func (a atRequest) Inject(ctx context.Context, t fault.Target) (fault.Injection,
 	if expired != nil {
 		a.rule.Wait = 0
 	}
+	returned := make(chan struct{})
+	a.rule.BeforeDisconnect = func() { <-returned }
 	active := a.proxy.Apply(a.rule)
 	release := func() { _ = active.Remove(ctx) } // the response goes on in any case
 	defer release()
+	defer close(returned)
 	if !awaitHit(ctx, t, active, expired) {
 		window := history.FaultWindow{Nodes: callers, Facts: map[string]int64{}}
 		place.NoteMiss(&window, a.proxy, a.rule, active)

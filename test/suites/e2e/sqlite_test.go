@@ -22,7 +22,7 @@ func TestCommitsOfSQLiteGetAnErrorAKillAndARace(t *testing.T) {
 		"error": {"--set variant=no-transaction", "sqlite_error(nth=2)", "transfer is half done if " + commit + " gets an I/O error"},
 		"kill": {
 			"--set variant=no-transaction --set journal=delete --lab plain", "sqlite_kill(nth=2)",
-			"transfer is half done if the caller is killed right after " + commit,
+			"transfer is half done if the caller is killed at " + commit,
 		},
 		"race": {"--set variant=checks-early", "race", "transfer is done twice if a second transfer runs before node → SQLite: BEGIN bank.db"},
 	} {
