@@ -90,7 +90,7 @@ func NewDatabaseDifference(h *history.History, e history.Effect) DatabaseDiffere
 		} else if w.ID == e.Window && len(w.Requests) > 0 {
 			hit := w.Requests[0]
 			request := history.RequestName(h.Roles, hit.From, hit.To, hit.Name)
-			if len(rolesHitBy(w, h.Roles)) > 0 {
+			if hitsNodes(w) {
 				hit.Outcome = kindOf(w.Fault)
 			}
 			d.Hits = append(d.Hits, Interruption{Request: request, Outcome: hit.Outcome, Fault: w.Fault})

@@ -132,7 +132,7 @@ func roleOf(m *model.Model, s Symptom, suspects []history.FaultWindow) (role str
 // rolesHitBy returns the roles whose processes or disks a fault has hit. It returns none for a fault on links, which has two ends.
 // Roles that can replace each other count as their group.
 func rolesHitBy(w history.FaultWindow, roles history.Roles) (names []string) {
-	if !harshness.EndsNodes(w) && len(w.Stopped) == 0 && !w.DiskFailed && !w.Starved {
+	if !hitsNodes(w) {
 		return nil
 	}
 	for _, node := range w.Nodes {
@@ -140,6 +140,10 @@ func rolesHitBy(w history.FaultWindow, roles history.Roles) (names []string) {
 		names = withNew(names, cmp.Or(role.Group, role.Name))
 	}
 	return names
+}
+
+func hitsNodes(w history.FaultWindow) bool {
+	return harshness.EndsNodes(w) || len(w.Stopped) > 0 || w.DiskFailed || w.Starved
 }
 
 func unaimed(faults []history.FaultWindow) []history.FaultWindow {
@@ -349,7 +353,7 @@ func (t tracer) faultAt(r *history.Request) history.FaultWindow {
 
 func (t tracer) outcomeOf(r *history.Request) string {
 	switch w := t.faultAt(r); {
-	case len(rolesHitBy(w, t.m.Roles)) > 0:
+	case hitsNodes(w):
 		return kindOf(w.Fault)
 	case r.Outcome != "", r.Response == history.ResponseOK:
 		return r.Outcome

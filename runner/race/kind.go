@@ -55,7 +55,7 @@ func Kind(needsProxy bool) fault.Kind {
 			Needs: needs,
 		},
 		Tactics: []fault.Tactic{{Target: fault.OnPair}},
-		New:     readPlan,
+		New:     func(p *fault.Params) fault.Injector { return readPlan(p, needsProxy) },
 	}
 }
 
@@ -64,13 +64,15 @@ type Plan struct {
 	history.Pair
 
 	Holds Holds
+
+	needsProxy bool
 }
 
-func readPlan(p *fault.Params) fault.Injector {
+func readPlan(p *fault.Params, needsProxy bool) Plan {
 	for _, name := range []string{"step", "second", "second_step", "client", "shared", "holds"} {
 		p.OmitDefault(name)
 	}
-	plan := Plan{Holds: Holds(p.Choice("holds", string(AllHolds), string(FirstHolds)))}
+	plan := Plan{Holds: Holds(p.Choice("holds", string(AllHolds), string(FirstHolds))), needsProxy: needsProxy}
 	plan.First.Number = p.Number("step", 1, maxSteps)
 	plan.Second.Number = plan.First.Number
 	if p.Text("second_step") != sameOperation {
@@ -142,6 +144,9 @@ func (p Plan) Params() map[string]any {
 
 // Prepare implements fault.Preparer.
 func (p Plan) Prepare(ctx context.Context, s fault.Setup) (fault.Injector, error) {
+	if !p.needsProxy {
+		return p, nil
+	}
 	_, err := proxy.Of(ctx, s, fault.PortSet{})
 	return p, err
 }

@@ -77,7 +77,7 @@ func (g *Generator) Sweep() *Sweep {
 // of the time. It goes on once the verdict has its tests, whenever the other cycles have caught up. A failed campaign has its verdict.
 func (w *Sweep) Next(number int, remaining time.Duration, hasOwnCluster bool) (_ Cycle, _ sweep.Order, ok bool) {
 	limit := remaining
-	isVerdictWaiting := w.table.awaits(forVerdict) || len(w.table.guarantees) < 2
+	isVerdictWaiting := len(w.table.guarantees) < 2 || slices.ContainsFunc(w.table.guarantees, func(t *target) bool { return t.urgency() == forVerdict })
 	if w.running > 0 && hasOwnCluster && !isVerdictWaiting && remaining < w.For-w.For/cycleShare {
 		return w.nextOfKills(remaining / sweepShare)
 	}

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func bankProject(t *testing.T) project {
+func sqliteProject(t *testing.T) project {
 	p := project{newWorkspace(t, currentUser()), t}
 	for _, name := range []string{"sqlite_bank.py", "sqlite_bank.yaml"} {
 		p.save(name, string(fileContent(t, "testdata/"+name)))
@@ -29,7 +29,7 @@ func TestCommitsOfSQLiteGetAnErrorAKillAndARace(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			run := strings.Fields("run --system sqlite_bank.yaml --cycles 1 --max-recovery 2s " + c.flags + " --schedule")
-			s := bankProject(t).ask(1, append(run, `on operation "transfer" `+c.fault+" with(burst=1)")...)
+			s := sqliteProject(t).ask(1, append(run, `on operation "transfer" `+c.fault+" with(burst=1)")...)
 			if len(s.Failures) != 1 || s.Failures[0].Title != c.title {
 				t.Errorf("the failures are %+v, want %q", s.Failures, c.title)
 			}
@@ -40,7 +40,7 @@ func TestCommitsOfSQLiteGetAnErrorAKillAndARace(t *testing.T) {
 func TestTransactionOfSQLitePasses(t *testing.T) {
 	t.Parallel()
 	schedule := `on operation "transfer" sqlite_error then at once on operation "transfer" sqlite_kill then at once on operation "transfer" race with(burst=1)`
-	s := bankProject(t).ask(0, "run", "--system", "sqlite_bank.yaml", "--set", "journal=delete", "--cycles", "1", "--schedule", schedule)
+	s := sqliteProject(t).ask(0, "run", "--system", "sqlite_bank.yaml", "--set", "journal=delete", "--cycles", "1", "--schedule", schedule)
 	if s.Database.Compared != 3 || len(s.Database.Differences) > 0 {
 		t.Errorf("the comparison is %+v", s.Database)
 	}
@@ -48,6 +48,6 @@ func TestTransactionOfSQLitePasses(t *testing.T) {
 
 func TestSearchThatReadsNoDataIsInconclusive(t *testing.T) {
 	t.Parallel()
-	s := bankProject(t).ask(3, "run", "--system", "sqlite_bank.yaml", "--set", "variant=in-memory", "--for", "10s")
+	s := sqliteProject(t).ask(3, "run", "--system", "sqlite_bank.yaml", "--set", "variant=in-memory", "--for", "10s")
 	wantPhrases(t, "the reasons", strings.Join(s.Reasons, "\n"), "the data of node was not read", "all_or_nothing: false")
 }
