@@ -32,7 +32,7 @@ func (s Shard) margin() time.Duration {
 	if s.SeedLoss || s.Purpose != "" || s.Sweep != nil || s.Campaign.Search.Calls != "" {
 		return cycle.Margin
 	}
-	return cycle.MarginOf(s.plan.Service.Roles, s.Campaign.MaxRecovery)
+	return cycle.MarginOf(s.plan.Service.Roles, len(s.plan.Service.Operations) > 0, s.Campaign.MaxRecovery)
 }
 
 // lastStart returns the time after which neither a cycle nor a further round of the search begins. Silent faults need more time,

@@ -301,7 +301,7 @@ func (j *reduction) narrow(record metrics.Record, s metrics.Symptom) error {
 	case len(entries) > 0:
 		limit = min(causeLimit, time.Until(j.deadline)+knownGrace)
 	case len(facts.guilty) > 0:
-		limit = min(causeLimit, time.Until(j.deadline)+cycle.MarginOf(j.plan.Service.Roles, j.plan.MaxRecovery)-stopTime)
+		limit = min(causeLimit, time.Until(j.deadline)+cycle.MarginOf(j.plan.Service.Roles, len(j.plan.Service.Operations) > 0, j.plan.MaxRecovery)-stopTime)
 	}
 	f, err := newFailure(j.plan, record, s)
 	if err != nil {

@@ -11,8 +11,8 @@ const Margin = 25 * time.Second
 
 // MarginOf returns the part of the Margin that the cycles with faults get. Those of an application end within 10 seconds beyond its
 // recovery limit, including the time to stop the nodes.
-func MarginOf(roles history.Roles, recoveryLimit time.Duration) time.Duration {
-	if !roles.AreDifferent() || recoveryLimit == 0 {
+func MarginOf(roles history.Roles, hasOperations bool, recoveryLimit time.Duration) time.Duration {
+	if !roles.AreDifferent() && !hasOperations || recoveryLimit == 0 {
 		return Margin
 	}
 	return min(Margin, recoveryLimit+8*time.Second)

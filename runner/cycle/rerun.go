@@ -82,6 +82,9 @@ func (f *finishedRun) rerunReasons() []rerunReason {
 // decide returns the result that counts, and its follow-up. While the cluster of the run is up, it runs nothing, and considers only the
 // reasons that can keep the cluster.
 func (f *finishedRun) decide(ctx context.Context) (Result, followUp) {
+	if p := f.cycle.plan; p.Sweep != nil && p.isOverdue() && !hasFailed(f.result.Record) { // A further run would have no time for a try.
+		return f.result, keepResult
+	}
 	for _, reason := range f.rerunReasons() {
 		needsNewCluster := reason.rerun != nil
 		if needsNewCluster && !f.isStopped {

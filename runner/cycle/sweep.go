@@ -169,7 +169,7 @@ func (s *sweepStage) configure() sweep.Config {
 	}
 	if !s.plan.Deadline.IsZero() {
 		config.Until = s.plan.Deadline.Sub(s.rec.started)
-		config.Cutoff = config.Until + MarginOf(s.plan.System.Roles, s.plan.Settings.MaxRecovery) - closingTime
+		config.Cutoff = config.Until + MarginOf(s.plan.System.Roles, len(s.plan.System.Operations) > 0, s.plan.Settings.MaxRecovery) - closingTime
 	}
 	workload := &s.work.load.workload
 	if app, isApplication := s.plan.Server.(application.Server); isApplication && workload.BeginCued != nil {

@@ -54,6 +54,8 @@ type Baseline struct {
 
 	// Of a masked column, only counts whether it is empty.
 	isMasked map[site]bool
+	// The ids are the numbers that identify new rows. They are always masked.
+	isID map[column]bool
 	// An optional one is empty in some new rows, so nothing of it counts.
 	isOptional map[site]bool
 	// An irregular column moves by different amounts.
@@ -70,7 +72,8 @@ func Learn(runs [][]Change, others ...*Baseline) *Baseline {
 	b := &Baseline{
 		tables: map[string]bool{}, inserts: map[string]int{}, isUpdated: map[column]bool{}, values: map[column]map[string]bool{},
 		isMasked: map[site]bool{}, isOptional: map[site]bool{}, isIrregular: map[column]bool{}, cursors: map[column]float64{},
-		isVarying: map[site]bool{}, needsRow: map[site]bool{}, isOfWorker: map[string]bool{}, classes: map[string]feed.Class{},
+		isVarying: map[site]bool{}, needsRow: map[site]bool{}, isID: map[column]bool{},
+		isOfWorker: map[string]bool{}, classes: map[string]feed.Class{},
 	}
 	for _, other := range others {
 		maps.Copy(b.isMasked, other.isMasked)
@@ -137,6 +140,15 @@ func differing(runs [][]Change, valueOf func(Change, string) string) (sites []si
 }
 
 func (b *Baseline) findMasks(runs [][]Change) {
+	for _, c := range runs[0] {
+		for name, cell := range c.New {
+			// SQLite gives the number of a deleted row to the next one, so an id can look like a constant.
+			if c.Action() == Insert && cell.hasAmount && cell.raw == c.NewID && slices.Contains(c.key, name) {
+				b.isMasked[site{column{c.Table, name}, Insert}] = true
+				b.isID[column{c.Table, name}] = true
+			}
+		}
+	}
 	for _, at := range differing(runs, func(c Change, name string) string { return c.New[name].text }) {
 		b.isMasked[at] = true
 		for _, c := range slices.Concat(runs...) {

@@ -35,6 +35,8 @@ type Change struct {
 	IsLate bool
 	// IsIndirect is set if only its transaction ties a late change to its run.
 	IsIndirect bool
+
+	key []string
 }
 
 // Identify sets the IDs from the columns of the primary key. A table without one has only its values to tell its rows apart.
@@ -46,6 +48,7 @@ func (c *Change) Identify(key []string) {
 		}
 		return strings.Join(each.Map(columns, func(name string) string { return row[name].raw }), "\x00")
 	}
+	c.key = key
 	c.OldID, c.NewID = idOf(c.Old), idOf(c.New)
 	switch c.Action() {
 	case Insert:

@@ -11,7 +11,7 @@ import (
 )
 
 // logTable is the only list of names. It excuses extra rows, and never a missing one.
-var logTable = regexp.MustCompile(`(^|[_.: ])(log|audit\w*|activity|activities|history|histories|event|visit|attempt|trail)s?($|[_.:])`)
+var logTable = regexp.MustCompile(`(^|[_.: ])(log|audit\w*|activity|activities|history|histories|version|revision|event|visit|attempt|trail)s?($|[_.:])`)
 
 // The excuses. A difference with one of them is listed, and fails only with all_or_nothing: true.
 const (
@@ -253,5 +253,16 @@ func (j judge) isMarked(table string) bool {
 // message counts as an entry of a log.
 func (b *Baseline) isLog(table string) bool {
 	hasLogName := logTable.MatchString(sqlstate.SnakeCase(table)) && !sqlstate.Object{Table: table}.SuggestsLedger()
-	return hasLogName && len(b.tables) > 1 && b.classes[table] == feed.Stored || b.classes[table] == feed.Message
+	return (hasLogName || b.onlyNumbersEntries(table)) && len(b.tables) > 1 && b.classes[table] == feed.Stored || b.classes[table] == feed.Message
+}
+
+// onlyNumbersEntries reports whether the new rows of a table have nothing but an id and times, as the transactions of a history do.
+func (b *Baseline) onlyNumbersEntries(table string) bool {
+	var others []column
+	for at, values := range b.values {
+		if at.table == table && !values[timeMark] {
+			others = append(others, at)
+		}
+	}
+	return len(others) == 1 && b.isID[others[0]]
 }

@@ -62,6 +62,7 @@ func TestJudge(t *testing.T) {
 		charge   = "charges - > {'id':'ch_ID','for':'KEY'}\n"
 		recharge = "charges - > {'id':'ch_9ID','for':'KEY'}\n"
 		mail     = "mails - > {'id':'ID','to':'KEY'}\n"
+		entry    = "transaction - > {'id':ID,'at':'NOW'}\norder_version - > {'id':ID,'transaction_id':ID}\n"
 		cancel   = "orders {'id':ID,'status':'new'} > {'id':ID,'status':'canceled'}\n"
 	)
 	for _, c := range []struct {
@@ -132,6 +133,9 @@ func TestJudge(t *testing.T) {
 			name: "a canceled order that keeps its charge", usual: order + charge, got: order + charge + cancel + second + recharge,
 			try: rows.Try{SawError: true}, want: "extra charges",
 		},
+		{name: "another id than the one that is always reused", usual: "holds - > {'id':7,'key':'KEY'}", got: "holds - > {'id':8,'key':'KEY'}"},
+		{name: "a second entry of a history", usual: order + entry, got: order + entry + strings.ReplaceAll(entry, "ID", "9ID")},
+		{name: "a field whose name is an id", usual: "acls - > {'id':ID,'of':{'uID':true}}", got: "acls - > {'id':ID,'of':{'IrcVkXpmZn':true}}"},
 		{name: "a second mail", usual: order + mail, got: order + mail + strings.Replace(mail, "ID", "9ID", 1)},
 		{name: "a missing mail", usual: order + mail, got: order, want: "lacks mails"},
 		{name: "a leftover that no step shows", usual: order + item, got: second + order + item, try: rows.Try{SawError: true, IsOwnRetry: true}},

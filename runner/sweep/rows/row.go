@@ -25,7 +25,9 @@ const day = 24 * time.Hour
 
 var (
 	anyTime = regexp.MustCompile(`[12]\d{3}-\d\d-\d\d(?:[T ][\d:.]+(?:Z|[+-][\d:]+)?)?|\b1[5-9]\d{8}(?:\d{3}){0,3}(?:\.\d+)?\b`)
-	number  = regexp.MustCompile(`^-?\d{1,15}(\.\d+)?$`)
+	// A random id may lack digits, but then it has more capitals than a name.
+	idAsName = regexp.MustCompile(`\d|[A-Z].*[A-Z].*[A-Z]`)
+	number   = regexp.MustCompile(`^-?\d{1,15}(\.\d+)?$`)
 )
 
 // Row has a cell for each column that is not NULL. Each field of a JSON object is a column, such as wallet.credit.
@@ -89,9 +91,9 @@ func (p *parser) add(column string, value any) {
 	}
 }
 
-// addObject takes an object whose names have digits for a collection, such as a cart with the ids of its products.
+// addObject takes an object whose names are ids for a collection, such as a cart with the numbers of its products.
 func (p *parser) addObject(column string, fields map[string]any) {
-	if len(fields) == 0 || strings.ContainsAny(strings.Join(slices.Collect(maps.Keys(fields)), ""), "0123456789") {
+	if len(fields) == 0 || slices.ContainsFunc(slices.Collect(maps.Keys(fields)), idAsName.MatchString) {
 		p.addCollection(column, fields, len(fields))
 		return
 	}
