@@ -43,7 +43,7 @@ func (c *evidenceCounter) apply(s *Summary, took time.Duration) {
 		if rest := time.Duration(c.gaps.RestMS) * time.Millisecond; rest > 0 {
 			reasons = append(reasons, fmt.Sprintf("%s: the search needs --for %v or more", text, roundUpLimit(took+2*rest)))
 		} else {
-			reasons = append(reasons, text+": the application has mostly declined that operation, so let it succeed more often")
+			reasons = append(reasons, text+": let that operation succeed more often, or its worker poll within the recovery limit")
 		}
 	}
 	if len(c.gaps.IdleWorkers) > 0 {

@@ -2,6 +2,7 @@ package cycle
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"chaosctl/faults/proxy"
@@ -58,20 +59,28 @@ func (p *providerObserver) finish(ctx context.Context, isInOutage bool) {
 
 // count also reports whether the service may still change the result.
 func (p *providerObserver) count() (found history.Providers, isOpen bool) {
-	windows, operations := p.rec.windows(), p.rec.history.Operations
+	windows := p.rec.windows()
+	byKey := map[string][]history.Operation{}
+	for _, op := range p.rec.history.Operations {
+		byKey[op.Key] = append(byKey[op.Key], op)
+	}
 	equal := map[string][]*providerfeed.Object{}
 	var order []string
 	for _, o := range p.source.Unfollowed() {
-		if request := o.Route + o.Fingerprint + slices.Max(append(o.Keys, "")); len(o.Keys) > 0 && !o.IsUndone {
-			order = each.AppendNew(order, request)
-			equal[request] = append(equal[request], o)
+		if len(o.Keys) == 0 || o.IsUndone {
+			continue
 		}
+		request := fmt.Sprint(o.Route, o.Fingerprint, o.Keys)
+		if equal[request] == nil {
+			order = append(order, request)
+		}
+		equal[request] = append(equal[request], o)
 	}
 	isUsual := map[string]bool{} // The route gets equal requests without a fault too.
 	for _, request := range order {
 		objects := equal[request]
 		first, last := objects[0], objects[len(objects)-1]
-		attempts := each.Filter(operations, func(op history.Operation) bool { return slices.Contains(first.Keys, op.Key) })
+		attempts := slices.Concat(each.Map(first.Keys, func(key string) []history.Operation { return byKey[key] })...)
 		if len(attempts) == 0 {
 			continue
 		}

@@ -73,7 +73,7 @@ func (c *chain) search(ctx context.Context, bursts *clients.Bursts) error {
 	c.rec.withHistory(func(h *history.History) { h.Sweep = &history.Sweep{IsExtra: c.plan.Sweep.IsExtra} })
 	result, err := c.sweep(ctx, bursts, func(s *sweepStage, config sweep.Config) (result sweep.Result, err error) {
 		config.Until = min(config.Until, c.rec.elapsed()+cmp.Or(c.plan.LoadLimit, longestSweep))
-		if c.seesRequests() {
+		if c.requests.proxy != nil || c.requests.sqlite.HasSeenDatabase() {
 			result, err = sweep.Search(ctx, s, config, &c.plan.Sweep.Order)
 		}
 		evidence := history.Sweep{
@@ -85,11 +85,6 @@ func (c *chain) search(ctx context.Context, bursts *clients.Bursts) error {
 	})
 	c.rec.targets = profile.Targets{Seen: result.Planned, Tried: result.Tried}
 	return err
-}
-
-// seesRequests reports whether there is anything at which a fault could aim.
-func (c *chain) seesRequests() bool {
-	return c.requests.proxy != nil || c.requests.sqlite.HasSeenDatabase()
 }
 
 // runTries runs some rounds of the schedule for which isTry holds.
@@ -120,7 +115,7 @@ func (c *chain) checkRace(round schedule.Round) error {
 		return nil
 	}
 	app, isApplication := c.plan.Server.(application.Server)
-	if !isApplication || c.work.load.workload.BeginCued == nil || !c.seesRequests() {
+	if !isApplication || c.work.load.workload.BeginCued == nil || c.requests.proxy == nil && c.requests.sqlite == nil {
 		return fmt.Errorf("it needs the workload %s, and requests between roles or SQLite", application.Workload)
 	}
 	for _, step := range []history.OperationStep{plan.First, plan.Second} {

@@ -32,7 +32,7 @@ func roundOf(r sweep.Round) schedule.Round {
 }
 
 // Plan implements sweep.Faults.
-func (s *sweepStage) Plan(rounds int) { s.planned = rounds }
+func (s *sweepStage) Plan(rounds int) { s.planned += rounds }
 
 // sweepInjection injects and heals its fault in the background, because both may wait for an operation. It is the fault.Pacer of a kill.
 type sweepInjection struct {

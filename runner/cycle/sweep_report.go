@@ -126,7 +126,7 @@ func (s *sweepStage) excerpt(own *plan, p sweep.Problem) *recorder {
 	until := max(p.Ended, w.Healed)
 	logged := proxy.WithoutHandshakes(s.requests.since(time.Time{}))
 	h.Requests = slices.DeleteFunc(s.requests.describe(logged), func(r history.Request) bool {
-		return r.Sent > until || r.Sent < p.Began && (r.Outcome == "" || r.Ended < p.Began) // A worker may have waited for the job.
+		return r.Sent > until || r.Sent < p.Began && (r.Outcome == "" || r.Ended < w.InjectStarted) // A worker may have waited for the job.
 	})
 	return rec
 }

@@ -70,11 +70,11 @@ func (c *chain) openStores(ctx context.Context) *stores {
 			s.openStore(ctx, server)
 		}
 	}
-	if c.requests.sqlite.HasSeenDatabase() {
-		s.sources = append(s.sources, sqlitefeed.Open(c.requests.sqlite, c.plan.System.Roles, s.isExcepted))
-	}
 	if c.providers.source != nil {
 		s.sources = append(s.sources, c.providers.source.Follow())
+	}
+	if c.requests.sqlite != nil && (len(s.sources) > 0 || c.usesSQLite(ctx)) {
+		s.sources = append(s.sources, sqlitefeed.Open(c.requests.sqlite, c.plan.System.Roles, s.isExcepted))
 	}
 	if err == nil && len(s.sources) == 0 {
 		if !s.isStrict {
@@ -92,6 +92,16 @@ func (c *chain) openStores(ctx context.Context) *stores {
 		s.closeSources(false)
 	}
 	return s
+}
+
+// usesSQLite tries each operation until one has written to a database. A schedule with faults at the proxy relies on the warm-up.
+func (c *chain) usesSQLite(ctx context.Context) bool {
+	for _, name := range c.work.load.workload.Operations {
+		if !c.requests.sqlite.HasSeenDatabase() && (c.plan.Sweep != nil || c.requests.proxy == nil) {
+			c.work.load.clients.SendOne(ctx, name)
+		}
+	}
+	return c.requests.sqlite.HasSeenDatabase()
 }
 
 func (s *stores) openSQL(ctx context.Context, databases []sqlstate.Server) (err error) {

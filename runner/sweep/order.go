@@ -265,9 +265,9 @@ func (o *Order) plansOfPairs(pairs []history.Pair, comparesRows bool) (plans []*
 	return plans
 }
 
-// sorted drops the plans that have run, and puts those last that would mostly repeat a failure. One missing transaction fails at each
+// remaining drops the plans that have run, and puts those last that would mostly repeat a failure. One missing transaction fails at each
 // request of its operation, so a second failure postpones all of them.
-func (o *Order) sorted(plans []*plan) []*plan {
+func (o *Order) remaining(plans []*plan) []*plan {
 	isDone := map[string]bool{}
 	for _, id := range o.Done {
 		isDone[id] = true
@@ -292,11 +292,16 @@ func (o *Order) sorted(plans []*plan) []*plan {
 		p.rank[1] += failures[p.Operation]
 		p.IsMinor = p.rank[0] >= otherOutcomes
 	}
-	slices.SortStableFunc(plans, func(a, b *plan) int { return slices.Compare(a.rank[:], b.rank[:]) })
-	if o.IsExtra {
-		slices.Reverse(plans)
-	}
 	return plans
+}
+
+// compare keeps the repeats at the head of the queue.
+func (o *Order) compare(a, b *plan) int {
+	byRank := slices.Compare(a.rank[:], b.rank[:])
+	if o.IsExtra {
+		byRank = -byRank
+	}
+	return cmp.Or(countIf(a.original == nil)-countIf(b.original == nil), byRank)
 }
 
 // withParams skips each value that the fault does not accept.

@@ -46,7 +46,7 @@ type Clients interface {
 
 // Faults disturb the requests of a Service.
 type Faults interface {
-	// Plan announces the number of rounds.
+	// Plan announces further rounds.
 	Plan(rounds int)
 	// Inject begins a round. Its fault ends by itself once it has hit, or has waited in vain.
 	Inject(ctx context.Context, r Round) (Injection, error)

@@ -50,6 +50,9 @@ type stage struct {
 
 	deviations map[*run][]rows.Difference
 
+	points    []point
+	plannedAt time.Duration
+
 	queue    []*plan
 	tries    []*try
 	unjudged []*try
@@ -84,20 +87,45 @@ func Search(ctx context.Context, service Service, c Config, order *Order) (Resul
 	if len(names) == 0 {
 		names = []string{schedule.AnyOperation}
 	}
-	var plans []*plan
-	hasPlans := map[race.Request]bool{}
-	for _, p := range s.learn(ctx, each.Map(names, s.subjectOf)) {
-		if !p.IsHandshake || !hasPlans[p.Request.Request] && p.Nth == 1 { // A handshake is the same in each connection.
-			plans = append(plans, order.plansAt(p, s.quietTime())...)
-		}
-		hasPlans[p.Request.Request] = true
-	}
-	plans = append(plans, order.plansOfPairs(c.Pairs, s.ComparesRows)...)
-	s.result.Planned = each.Unique(each.Map(plans, func(p *plan) string { return p.target }))
-	s.queue = order.sorted(plans)
-	s.Plan(len(plans))
-	s.result.Untested = each.Without(each.Unique(each.Map(s.queue, func(p *plan) string { return p.need })), []string{""})
+	s.plan(s.learn(ctx, each.Map(names, s.subjectOf)), order.plansOfPairs(c.Pairs, s.ComparesRows))
 	return s.run(ctx)
+}
+
+// planSlowWorkers adds the changes of workers that had not polled yet during the learning. It looks once in each idle window, and before
+// the stage would end.
+func (s *stage) planSlowWorkers() {
+	if s.order == nil || !s.HasWorkers || s.Elapsed() < s.plannedAt+idleWindow && len(s.queue)+len(s.unjudged) > 0 {
+		return
+	}
+	s.plannedAt = s.Elapsed()
+	subjects := each.Map(s.Operations, func(o application.Operation) *subject { return s.subjectOf(o.Name) })
+	isOfWork := func(p point) bool { return p.IsOfWorker && p.isChange() }
+	s.plan(each.Filter(s.latePoints(subjects, s.points, s.learnedAt, nil), isOfWork), nil)
+}
+
+// plan adds the plans at some points, and some others, to the queue.
+func (s *stage) plan(points []point, others []*plan) {
+	if len(points)+len(others) == 0 {
+		return
+	}
+	var plans []*plan
+	for _, p := range points {
+		isKnown := func(other point) bool { return other.Request.Request == p.Request.Request }
+		if !p.IsHandshake || p.Nth == 1 && !slices.ContainsFunc(s.points, isKnown) { // A handshake is the same in each connection.
+			plans = append(plans, s.order.plansAt(p, s.quietTime())...)
+		}
+		s.points = append(s.points, p)
+	}
+	plans = append(plans, others...)
+	s.result.Planned = each.AppendNew(s.result.Planned, each.Map(plans, func(p *plan) string { return p.target })...)
+	s.Plan(len(plans))
+	for _, p := range s.order.remaining(plans) {
+		s.queue = append(s.queue, p)
+		if p.need != "" {
+			s.result.Untested = each.AppendNew(s.result.Untested, p.need)
+		}
+	}
+	slices.SortStableFunc(s.queue, s.order.compare)
 }
 
 // Run runs the rounds of a schedule in their order, and ends at the first problem. It learns only their operations.
@@ -126,6 +154,7 @@ func (r Round) race() (race.Plan, bool) { return race.PlanFor(r.Operation, r.Fau
 func (s *stage) run(ctx context.Context) (Result, error) {
 	for s.goesOn(ctx) {
 		s.review(ctx)
+		s.planSlowWorkers()
 		switch {
 		case !s.goesOn(ctx):
 		case s.mayBeginTry() && !s.delaysKill(ctx, s.queue[0]):
@@ -195,10 +224,12 @@ func (s *stage) finish(ctx context.Context) (Result, error) {
 	return s.result, s.err
 }
 
-// meetNeed follows a plan that has run. If its request has not come, that was no part of each run.
-func (s *stage) meetNeed(p *plan) {
+// meetNeed follows a plan that has run. If its request has not come, that is no part of each run, or its worker is too slow.
+func (s *stage) meetNeed(p *plan, hasHit bool) {
 	s.plansRun++
-	s.result.Untested = each.Without(s.result.Untested, []string{p.need})
+	if hasHit || !p.isLate || len(s.ledger.isSlow) == 0 {
+		s.result.Untested = each.Without(s.result.Untested, []string{p.need})
+	}
 }
 
 // estimateRest extrapolates the time so far to the last plan that a PASS needs.

@@ -2,6 +2,7 @@ package sweep_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -28,7 +29,8 @@ func search(t *testing.T, cutoff time.Duration, order func(s *shop, key string) 
 	}
 	s := &shop{t: t, began: time.Now(), order: order, stored: map[string]bool{}}
 	result, err := sweep.Search(t.Context(), s, sweep.Config{
-		Operations: []application.Operation{{Name: "order", Steps: 1}}, ComparesRows: true, Limit: limit, Until: cutoff, Cutoff: cutoff,
+		Operations: []application.Operation{{Name: "order", Steps: 1}}, ComparesRows: true, HasWorkers: true,
+		Limit: limit, Until: cutoff, Cutoff: cutoff,
 	}, o)
 	if err != nil {
 		t.Fatal(err)
@@ -245,6 +247,28 @@ func TestResultNamesTheWritesWithoutAFault(t *testing.T) {
 		}
 		if _, result = search(t, time.Minute, isSlow); len(result.Untested) > 0 {
 			t.Errorf("with enough time, %q are untested", result.Untested)
+		}
+	})
+}
+
+func TestWorkerThatPollsAfterTheLearningGetsItsFaults(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const firstPoll = 3 * time.Second
+		s, result := search(t, time.Minute, func(s *shop, key string) bool {
+			time.Sleep(100 * time.Millisecond)
+			isAcknowledged := s.write(key, "orders") && s.write(key, "items") && s.write(key, "stock")
+			if isAcknowledged && s.Elapsed() > firstPoll && !s.stored["invoices"+key] {
+				if isDone, _ := s.request("INSERT INTO invoices"); isDone {
+					s.insert(key, "invoices", time.Millisecond)
+				}
+				s.requests[len(s.requests)-1].IsOfWorker = true
+			}
+			return isAcknowledged
+		})
+		isAtInvoices := func(target string) bool { return strings.Contains(target, "INSERT INTO invoices") }
+		if !slices.ContainsFunc(result.Tried, isAtInvoices) {
+			t.Errorf("it has tried only %q, and found %q", result.Tried, s.found())
 		}
 	})
 }

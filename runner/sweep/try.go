@@ -74,7 +74,7 @@ func (s *stage) try(ctx context.Context, p *plan) {
 	s.clearLast()
 	before := s.evaluateIf(ctx, s.isProof(p) && s.compares(o))
 	tries, hasHit := s.disturb(ctx, p, o)
-	s.meetNeed(p)
+	s.meetNeed(p, hasHit)
 	if !hasHit {
 		s.skip(p)
 	}

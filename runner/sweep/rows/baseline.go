@@ -51,6 +51,7 @@ type Baseline struct {
 	isUpdated  map[column]bool
 	isOfWorker map[string]bool // It is set for a table with late changes.
 	values     map[column]map[string]bool
+	deltas     map[column]float64 // It has the last movement of each number.
 
 	// Of a masked column, only counts whether it is empty.
 	isMasked map[site]bool
@@ -72,7 +73,7 @@ func Learn(runs [][]Change, others ...*Baseline) *Baseline {
 	b := &Baseline{
 		tables: map[string]bool{}, inserts: map[string]int{}, isUpdated: map[column]bool{}, values: map[column]map[string]bool{},
 		isMasked: map[site]bool{}, isOptional: map[site]bool{}, isIrregular: map[column]bool{}, cursors: map[column]float64{},
-		isVarying: map[site]bool{}, needsRow: map[site]bool{}, isID: map[column]bool{},
+		isVarying: map[site]bool{}, needsRow: map[site]bool{}, isID: map[column]bool{}, deltas: map[column]float64{},
 		isOfWorker: map[string]bool{}, classes: map[string]feed.Class{},
 	}
 	for _, other := range others {
@@ -106,6 +107,7 @@ func (b *Baseline) addWrites(changes []Change) {
 				b.values[at] = map[string]bool{}
 			}
 			b.values[at][c.New[name].text] = true
+			b.deltas[at] = c.delta(name)
 		}
 	}
 }

@@ -115,7 +115,8 @@ func (j judge) isUnusual(c Change, name string) bool {
 	case strings.Contains(cell.text, keyMark):
 		return false
 	case cell.hasAmount:
-		isFlag := c.Action() == Update && (j.SawError || !j.UntilHit.isUpdated[at])
+		isAppliedAgain := math.Abs(c.delta(name)) > 1 && c.delta(name) == j.UntilHit.deltas[at]
+		isFlag := c.Action() == Update && !isAppliedAgain && (j.SawError || !j.UntilHit.isUpdated[at])
 		return isFlag || usual["-"+cell.text] || usual[strings.TrimPrefix(cell.text, "-")]
 	}
 	return true

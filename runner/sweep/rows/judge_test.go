@@ -136,6 +136,11 @@ func TestJudge(t *testing.T) {
 		{name: "another id than the one that is always reused", usual: "holds - > {'id':7,'key':'KEY'}", got: "holds - > {'id':8,'key':'KEY'}"},
 		{name: "a second entry of a history", usual: order + entry, got: order + entry + strings.ReplaceAll(entry, "ID", "9ID")},
 		{name: "a field whose name is an id", usual: "acls - > {'id':ID,'of':{'uID':true}}", got: "acls - > {'id':ID,'of':{'IrcVkXpmZn':true}}"},
+		{
+			name: "a new row that a retry debits again", usual: order + "orders {'id':ID,'total':80} > {'id':ID,'total':60}\n",
+			got: order + "orders {'id':ID,'total':80} > {'id':ID,'total':60}\norders {'id':ID,'total':60} > {'id':ID,'total':40}",
+			try: rows.Try{SawError: true}, want: "lacks orders.total",
+		},
 		{name: "a second mail", usual: order + mail, got: order + mail + strings.Replace(mail, "ID", "9ID", 1)},
 		{name: "a missing mail", usual: order + mail, got: order, want: "lacks mails"},
 		{name: "a leftover that no step shows", usual: order + item, got: second + order + item, try: rows.Try{SawError: true, IsOwnRetry: true}},
