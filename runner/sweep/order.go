@@ -79,8 +79,8 @@ const (
 	doubleClicks         // each step is sent twice
 	atWrites             // a refusal at the other writes and at reads outside transactions; the other pairs
 	atInnerReads         // a refusal at the other reads; the other outcomes at changes
-	kills                // the caller is killed at each commit, write outside a transaction, and call
 	otherOutcomes        // the other outcomes elsewhere; all holds of each pair
+	kills                // the caller is killed at each commit, write outside a transaction, and call
 	otherVariants        // the other errors and endings elsewhere
 	postponed            // they would mostly repeat a failure
 )
@@ -170,7 +170,7 @@ func endsAt(p point, outcome Outcome) []choice {
 	case !p.isChange() || p.IsOneWay:
 		return nil
 	case outcome.Fault.Name == "stop":
-		return []choice{{Outcome: outcome, tier: otherOutcomes}}
+		return []choice{{Outcome: outcome, tier: otherVariants}}
 	case p.isLate && !p.IsOfWorker:
 		return []choice{{Outcome: outcome, tier: kills, variant: map[string]any{"when": "before"}}, {Outcome: outcome, tier: kills}}
 	}
@@ -207,7 +207,7 @@ func (o *Order) plansAt(p point, patience time.Duration) (plans []*plan) {
 		return nil
 	}
 	for i, c := range o.choicesAt(p) {
-		if c.tier >= kills && p.Nth > mostEqual {
+		if c.tier >= otherOutcomes && p.Nth > mostEqual {
 			continue
 		}
 		f := withParams(c.Fault, map[string]any{"request": p.Name})
