@@ -276,14 +276,3 @@ func (l *livenessChecker) finish(ctx context.Context, last []load.Step) {
 	}
 	l.past.wasShort = l.rec.elapsed() <= shortCycle
 }
-
-// alone calls do while the liveness check sends no operations.
-func (l *livenessChecker) alone(ctx context.Context, do func()) {
-	suspended, resume := context.WithCancel(ctx)
-	defer resume()
-	if l.monitor != nil {
-		l.monitor.Suspend(suspended)
-	}
-	l.awaitIdle(ctx)
-	do()
-}

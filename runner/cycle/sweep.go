@@ -147,7 +147,7 @@ func (c *chain) sweep(ctx context.Context, bursts *clients.Bursts, run func(*swe
 		s.earlierRequests = c.requests.proxy.Requests()
 	}
 	s.stores = c.openStores(ctx)
-	defer s.stores.close()
+	defer s.closeStores()
 	config := s.configure()
 	result, err := run(s, config)
 	s.reports.Wait()

@@ -35,10 +35,10 @@ type stores struct {
 	whyUnread       map[string]string
 	showsReads      map[feed.Source]bool
 	// hasChanged has the roles that have changed a row, and hasStored is set once that was a row of the application's own.
-	hasChanged map[string]bool
-	hasStored  bool
-	taken      int
-	close      func()
+	hasChanged  map[string]bool
+	hasStored   bool
+	taken       int
+	closeStores func()
 
 	// workers may do work after a response, and hosts has the role at each address that only one node has.
 	workers []int
@@ -50,7 +50,7 @@ func (c *chain) openStores(ctx context.Context) *stores {
 	s := &stores{
 		keys: opkey.NewFinder(c.rec.history.Namespace), isRead: map[string]bool{}, isWhole: map[string]bool{}, hasChanged: map[string]bool{},
 		whyUnread: map[string]string{}, showsReads: map[feed.Source]bool{},
-		workers: c.workerNodes(nil), hosts: c.rolesByHost(), close: func() {},
+		workers: c.workerNodes(nil), hosts: c.rolesByHost(), closeStores: func() {},
 	}
 	app, isApplication := c.plan.Server.(describedApplication)
 	if !isApplication || c.faults.attached != nil || c.work.load.workload.BeginCued == nil {
@@ -62,7 +62,7 @@ func (c *chain) openStores(ctx context.Context) *stores {
 	if s.isWanted = s.isWanted && !c.plan.Policy.SkipsDatabase; !s.isWanted {
 		return s
 	}
-	s.close = func() { s.closeSources(c.plan.Sweep != nil && c.plan.Place.IsDisposable()) }
+	s.closeStores = func() { s.closeSources(c.plan.Sweep != nil && c.plan.Place.IsDisposable()) }
 	err := s.openSQL(ctx, databases)
 	for _, server := range app.Stores(c.nodes.configs()) {
 		if role := c.plan.System.Roles.Of(server.Node); role.HoldsData && !role.Optional {

@@ -213,7 +213,7 @@ func (s *stage) follow(ctx context.Context, t *try) {
 		return
 	}
 	hasStopped := !t.isAcknowledged() && (t.retries > 0 || t.step < o.Steps-1 || !s.isDone(t))
-	if isSuspect || hasStopped || !s.compares(o) || t.plan.isLate {
+	if isSuspect || hasStopped || !s.compares(o) || t.sawError && o.isUnseen || t.plan.isLate {
 		t.isFamiliar = isSuspect && s.order != nil && s.kindOf(t, differences).hasRepeat()
 		s.restore(ctx, t)
 	}

@@ -172,7 +172,7 @@ func (b *bench) checkUpdates(hasOplog bool) {
 		json.Unmarshal(text, &stored)
 		want, _ := json.Marshal(stored)
 		if len(changes) != 1 || string(changes[0].New) != string(want) {
-			b.Fatalf("%s: got %s, want %s", change, changes, want)
+			b.Fatalf("%s: got %v, want %s", change, changes, want)
 		}
 		if hasOplog && changes[0].Transaction == "" {
 			b.Errorf("%s: the collection was read again", change)
@@ -216,7 +216,7 @@ func (b *bench) checkTransactions() {
 		`carts [_id] {"_id":1,"replaced":true} -> {"_id":1,"replaced":1}`,
 		`carts [_id] {"_id":1,"replaced":1} -> {"_id":1,"replaced":2}`)
 	if len(changes) == 3 && (changes[0].Transaction != changes[1].Transaction || changes[1].Transaction == changes[2].Transaction) {
-		b.Errorf("got %s, want one transaction for the first two changes only", changes)
+		b.Errorf("got %v, want one transaction for the first two changes only", changes)
 	}
 }
 

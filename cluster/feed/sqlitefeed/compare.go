@@ -3,6 +3,7 @@ package sqlitefeed
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -35,7 +36,7 @@ func compare(before, after image, pages map[int][]byte, isExcepted func(table, c
 	if err != nil {
 		return nil, err
 	}
-	defer conn.Close()
+	defer conn.Close()                                           //nolint:errcheck // It is only in memory.
 	numbers, _ := json.Marshal(slices.Collect(maps.Keys(pages))) // They are integers.
 	names, err := query(conn, changedTables, string(numbers))
 	if err != nil {
@@ -65,8 +66,7 @@ func open(schemas map[string]image) (*sqlite.Conn, error) {
 		err = cmp.Or(err, conn.Deserialize(schema, slices.Concat(content[:18], []byte{1, 1}, content[20:])))
 	}
 	if err != nil {
-		conn.Close()
-		return nil, err
+		return nil, errors.Join(err, conn.Close())
 	}
 	return conn, nil
 }
