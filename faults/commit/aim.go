@@ -3,11 +3,13 @@ package commit
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
 	"chaosctl/cluster/hook/sqlitecalls"
 	"chaosctl/faults/proxy"
+	"chaosctl/internal/linux/seccomp"
 	"chaosctl/internal/network/protocol"
 	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
@@ -29,19 +31,18 @@ type aim struct {
 	mu      sync.Mutex
 	matches int
 	hit     *proxy.Hit
-	thread  int // that was hit
 }
 
 // arm calls a function at the hit, whose result is the error of that system call.
-func (t Target) arm(step sqlitecalls.Step, outcome proxy.Outcome, hit func() syscall.Errno) *aim {
+func (t Target) arm(step sqlitecalls.Step, outcome proxy.Outcome, hit sqlitecalls.Follower) *aim {
 	a := &aim{done: make(chan struct{})}
-	a.stop = t.Watcher.Follow(func(e sqlitecalls.Event) syscall.Errno {
+	a.stop = t.Watcher.Follow(func(e sqlitecalls.Event) seccomp.Decision {
 		matches := e.Step == step && protocol.Matches(t.Request, e.Request()) && slices.Contains(t.Nodes, e.Node)
 		if !matches || !a.claim(e, t.Nth, outcome) {
-			return 0
+			return seccomp.Decision{}
 		}
 		t.Watcher.LogOutcome(e, string(outcome))
-		return hit()
+		return hit(e)
 	})
 	return a
 }
@@ -54,7 +55,6 @@ func (a *aim) claim(e sqlitecalls.Event, nth int, outcome proxy.Outcome) bool {
 		return false
 	}
 	a.hit = &proxy.Hit{Link: proxy.Link{From: e.Node, To: e.Node}, Request: e.Request(), Outcome: outcome, At: time.Now()}
-	a.thread = e.Thread
 	close(a.done)
 	return true
 }
@@ -94,21 +94,29 @@ func (a *aim) addEvidence(w *history.FaultWindow) {
 
 // Hold keeps a transaction from its BEGIN until release is called, which returns its hit, if any.
 //
-// A thread that waited in its system call would keep a mutex of SQLite, which the other threads of its process need even to read. So it
-// learns instead that the lock is taken, as often as it asks. Its busy timeout then lets it sleep, just as beside another writer.
+// The system call simply waits if that keeps no other writer of its process from going on. But a waiting thread keeps a mutex of SQLite,
+// which the other threads need even to read. So one of several learns instead that the lock is taken, as often as it asks. Its busy
+// timeout then lets it sleep, just as beside another writer. With Nth 0, the call always waits, which also suits a caller without a timeout.
 func (t Target) Hold() (held <-chan struct{}, release func() []proxy.Hit) {
-	a := t.arm(sqlitecalls.Begin, proxy.RequestRaced, func() syscall.Errno { return syscall.EAGAIN })
-	stop := t.Watcher.Follow(func(e sqlitecalls.Event) syscall.Errno {
-		a.mu.Lock()
-		defer a.mu.Unlock()
-		if e.Step == sqlitecalls.Begin && e.Thread == a.thread {
-			return syscall.EAGAIN
+	released := make(chan struct{})
+	var busyThread atomic.Int64
+	a := t.arm(sqlitecalls.Begin, proxy.RequestRaced, func(e sqlitecalls.Event) seccomp.Decision {
+		if t.Nth == 0 || t.Watcher.IsOnlyWriter(e) {
+			return seccomp.Decision{Hold: released}
 		}
-		return 0
+		busyThread.Store(int64(e.Thread))
+		return seccomp.Decision{Errno: syscall.EAGAIN}
+	})
+	stop := t.Watcher.Follow(func(e sqlitecalls.Event) (d seccomp.Decision) {
+		if e.Step == sqlitecalls.Begin && int64(e.Thread) == busyThread.Load() {
+			d.Errno = syscall.EAGAIN
+		}
+		return d
 	})
 	return a.done, func() []proxy.Hit {
 		stop()
 		a.end()
+		close(released)
 		return a.Hits()
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"chaosctl/faults/fault"
 	"chaosctl/faults/internal/place"
 	"chaosctl/faults/proxy"
+	"chaosctl/internal/linux/seccomp"
 	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
 )
@@ -70,7 +71,7 @@ func (in injector) Inject(ctx context.Context, t fault.Target) (fault.Injection,
 	nodes := place.Candidates(t, in.nodes)
 	target := Target{Watcher: watcher, Nodes: nodes, Request: in.request, Nth: in.nth}
 	if !in.kills {
-		a := target.arm(sqlitecalls.Commit, ioError, func() syscall.Errno { return syscall.EIO })
+		a := target.arm(sqlitecalls.Commit, ioError, func(sqlitecalls.Event) seccomp.Decision { return seccomp.Decision{Errno: syscall.EIO} })
 		timer := time.AfterFunc(in.wait, a.end)
 		return injection{t.Active(history.FaultWindow{Nodes: nodes}, func(_ context.Context, w *history.FaultWindow) error {
 			timer.Stop()
@@ -85,9 +86,9 @@ func (in injector) Inject(ctx context.Context, t fault.Target) (fault.Injection,
 	if in.isBefore {
 		step, outcome = sqlitecalls.Commit, proxy.RequestLost
 	}
-	a := target.arm(step, outcome, func() syscall.Errno {
-		<-killed
-		return 0
+	a := target.arm(step, outcome, func(sqlitecalls.Event) seccomp.Decision {
+		<-killed // A node with a filter for its disk would ignore a hold at a write.
+		return seccomp.Decision{}
 	})
 	t.Pacer.Release(1)
 	limited, cancel := context.WithTimeout(ctx, in.wait)

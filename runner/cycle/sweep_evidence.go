@@ -77,6 +77,11 @@ func (s *sweepStage) uncompared() (unread []string) {
 			unread = each.AppendNew(unread, cmp.Or(role.Name, history.OnlyRole)+s.plan.Redactor.Text(s.whyUnread[role.Name]))
 		}
 	}
+	for _, file := range s.requests.sqlite.Unreleased() {
+		if !s.isExcepted(file, "") {
+			unread = each.AppendNew(unread, s.plan.Redactor.Text(file)+" (its lock is never released)")
+		}
+	}
 	slices.Sort(unread)
 	return unread
 }

@@ -36,7 +36,7 @@ type pair struct {
 	waived []string
 	// hasSuspect ends the round of its first holds, whose others would mostly leave the same damage.
 	hasSuspect bool
-	// sharesThread is set once a hold has kept the second step from any progress.
+	// sharesThread is set once a hold has kept the second step from any progress, or SQLite has not let the first one wait.
 	sharesThread bool
 	timing
 	errors []history.Race

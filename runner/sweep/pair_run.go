@@ -240,6 +240,8 @@ func (s *stage) runRace(ctx context.Context, p *pair, at race.Request, window Ra
 		return nil, nil
 	}
 	evidence.Racers = r.racers
+	lacksBusyTimeout := at.To == history.SQLite && !r.racers[0].IsAcknowledged
+	p.sharesThread = p.sharesThread || lacksBusyTimeout
 	sawError := !r.racers[0].IsAcknowledged || !r.racers[1].IsAcknowledged
 	return &try{run: r, user: s.user, race: &evidence, sawError: sawError, isSameRequest: isSameRequest}, hit
 }

@@ -16,6 +16,7 @@ import (
 
 	"chaosctl/cluster/feed"
 	"chaosctl/cluster/hook/sqlitecalls"
+	"chaosctl/internal/linux/seccomp"
 	"chaosctl/metrics/history"
 )
 
@@ -47,11 +48,14 @@ type commit struct {
 // Open begins to follow each database at its next commit. isExcepted gets an empty column for a whole table.
 func Open(w *sqlitecalls.Watcher, roles history.Roles, isExcepted func(table, column string) bool) *Source {
 	s := &Source{roles: roles, isExcepted: isExcepted, files: map[string]*file{}}
-	s.stop = w.Follow(s.follow)
+	s.stop = w.Follow(func(e sqlitecalls.Event) seccomp.Decision {
+		s.follow(e)
+		return seccomp.Decision{}
+	})
 	return s
 }
 
-func (s *Source) follow(e sqlitecalls.Event) syscall.Errno {
+func (s *Source) follow(e sqlitecalls.Event) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	f := s.files[e.Path]
@@ -59,7 +63,7 @@ func (s *Source) follow(e sqlitecalls.Event) syscall.Errno {
 	isEnd := e.Step == sqlitecalls.End && f != nil
 	name := filepath.Base(e.Path)
 	if !isFirst && !isEnd || s.err != nil || s.isExcepted(name, "") {
-		return 0
+		return
 	}
 	now, err := readImage(e.ReachablePath())
 	switch {
@@ -72,7 +76,6 @@ func (s *Source) follow(e sqlitecalls.Event) syscall.Errno {
 		s.commits = append(s.commits, commit{file: f, patch: f.latest.patchTo(now), node: e.Node})
 		f.latest = now
 	}
-	return 0
 }
 
 // Take implements feed.Source.

@@ -10,15 +10,17 @@ import (
 
 var number = regexp.MustCompile(`\d{2,}`)
 
-// Request returns the name of the event, such as "COMMIT shop.db". An End has that of its Commit. The name of a file may have the id of
-// a tenant, which is left out.
+// Request returns the name of the event, such as "COMMIT shop.db". An End has that of its Commit.
 func (e Event) Request() string {
 	step := e.Step
 	if step == End {
 		step = Commit
 	}
-	return string(step) + " " + number.ReplaceAllString(filepath.Base(e.Path), "*")
+	return string(step) + " " + e.File()
 }
+
+// File returns the name of the database. It may have the id of a tenant, which is left out.
+func (e Event) File() string { return number.ReplaceAllString(filepath.Base(e.Path), "*") }
 
 // ReachablePath returns the path by which this process reaches the database, while the thread waits.
 func (e Event) ReachablePath() string { return fmt.Sprintf("/proc/%d/root%s", e.Thread, e.Path) }

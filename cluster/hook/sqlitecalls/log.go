@@ -15,7 +15,7 @@ const maxLogged = 8000
 // Logged is a Begin or a Commit of a node.
 type Logged struct {
 	Event
-	At, Ended time.Time
+	Ended time.Time
 	// Outcome is set if a fault has hit it.
 	Outcome string
 }
@@ -52,6 +52,18 @@ func (w *Watcher) LogOutcome(e Event, outcome string) {
 	}
 }
 
+// IsOnlyWriter reports whether an event comes from the first thread of its process, and no other thread of that has written.
+func (w *Watcher) IsOnlyWriter(e Event) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for other := range w.nodes {
+		if other != e.Thread && procs.HasThread(e.Thread, other) {
+			return false
+		}
+	}
+	return procs.IsFirstThread(e.Thread)
+}
+
 // addToLog needs mu. It returns the node of the event, or -1 without a log.
 func (w *Watcher) addToLog(e Event) (node int) {
 	if w.runs == nil {
@@ -69,7 +81,7 @@ func (w *Watcher) addToLog(e Event) (node int) {
 	}
 	if node >= 0 && e.Step != End {
 		e.Node = node
-		w.log = append(w.log, Logged{Event: e, At: time.Now(), Ended: time.Now()})
+		w.log = append(w.log, Logged{Event: e, Ended: e.At})
 	}
 	return node
 }

@@ -14,7 +14,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -53,10 +53,11 @@ type Event struct {
 	Node int
 	// Path is that of the database, as the thread sees it.
 	Path string
+	At   time.Time
 }
 
-// Follower sees an event, and returns the error that its call gets, or 0. All processes of the cluster may have to wait for it.
-type Follower func(Event) syscall.Errno
+// Follower sees an event, and may let its call fail or wait. All processes of the cluster may have to wait for the follower itself.
+type Follower func(Event) seccomp.Decision
 
 // Watcher decides the calls of one cluster. Its zero value is ready for use.
 type Watcher struct {
@@ -97,7 +98,24 @@ func (w *Watcher) HasSeenDatabase() bool {
 	return w.reached != nil
 }
 
-// Follow adds a follower, which sees each event after the earlier ones, unless they have failed it.
+// Unreleased returns the names of the databases that have kept their write lock since a commit long ago, as with locking_mode =
+// EXCLUSIVE. Their later transactions make no calls that show them. The receiver may be nil.
+func (w *Watcher) Unreleased() (names []string) {
+	const longestCommit = time.Second
+	if w == nil {
+		return nil
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, e := range w.reached {
+		if e.Step == Commit && time.Since(e.At) > longestCommit {
+			names = append(names, e.File())
+		}
+	}
+	return names
+}
+
+// Follow adds a follower, which sees each event after the earlier ones, unless they have failed or held it.
 func (w *Watcher) Follow(f Follower) (stop func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -123,8 +141,8 @@ func (w *Watcher) Decide(call seccomp.Call) seccomp.Decision {
 	}
 	w.mu.Unlock()
 	for _, follow := range followers {
-		if errno := (*follow)(e); errno != 0 {
-			return seccomp.Decision{Errno: errno}
+		if d := (*follow)(e); d.Errno != 0 || d.Hold != nil {
+			return d
 		}
 	}
 	return seccomp.Decision{}
@@ -157,7 +175,7 @@ func decode(call seccomp.Call) (_ Event, isStep bool) {
 	file, err := os.Readlink(fmt.Sprintf("/proc/%d/fd/%d", call.PID, int32(call.Args[0])))
 	path, isOfDatabase := strings.CutSuffix(file, suffix)
 	// SQLite removes its temporary databases as soon as they are open.
-	return Event{Step: step, Thread: call.PID, Path: path}, err == nil && isOfDatabase && !strings.HasSuffix(file, " (deleted)")
+	return Event{Step: step, Thread: call.PID, Path: path, At: time.Now()}, err == nil && isOfDatabase && !strings.HasSuffix(file, " (deleted)")
 }
 
 // stepOfLock returns the step of a call of fcntl or "", and the end of the name that its file must have.

@@ -159,6 +159,11 @@ func HasThread(pid, thread int) bool {
 	return err == nil
 }
 
+// IsFirstThread reports whether a thread has the id of its process.
+func IsFirstThread(thread int) bool {
+	return statusField(dirOf(thread), "Tgid") == strconv.Itoa(thread)
+}
+
 // HasVariable reports whether a process was started with an entry NAME=VALUE in its environment.
 func HasVariable(pid int, entry string) bool {
 	text, _ := os.ReadFile(dirOf(pid) + "/environ") // it may have ended, or belong to another user
