@@ -139,6 +139,7 @@ func (s Shard) tryOf(number int) cycle.Try {
 	if s.Sweep != nil {
 		t.Sweep = s.Sweep
 		t.Policy.SkipsDrivers = true
+		t.Observes = profile.Operations // The survey may get no cycle, and the profile also says which requests are hidden.
 		for i, o := range t.Sweep.Outcomes {
 			t.Sweep.Outcomes[i].Fault, _ = fault.Parse(s.plan.Registry.Faults, o.Text) // The search has parsed it.
 		}
