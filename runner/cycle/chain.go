@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"chaosctl/metrics/history"
-	"chaosctl/metrics/profile"
 	"chaosctl/runner/clients"
 )
 
@@ -54,7 +53,7 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 	case c.plan.Sweep != nil:
 		err := c.search(ctx, bursts)
 		return c.afterSweep(), err
-	case c.plan.Observes == profile.Operations:
+	case c.plan.isSurvey():
 		c.survey.run(ctx, bursts)
 	case from.next == 0 && !c.isSolo(0):
 		limited, cancel := context.WithTimeout(ctx, leadIn)

@@ -10,11 +10,14 @@ import (
 )
 
 // surveys reports whether the cycle measures the service, for a search or for itself.
-func (p *plan) surveys() bool { return p.Observes == profile.Operations || p.needsFit() }
+func (p *plan) surveys() bool { return p.isSurvey() || p.needsFit() }
+
+// isSurvey is false for the sweep, which only records the same requests.
+func (p *plan) isSurvey() bool { return p.Observes == profile.Operations && p.Sweep == nil }
 
 // needsFit reports whether the cycle must find out by itself whether its load and its limits suit the service.
 func (p *plan) needsFit() bool {
-	return p.Fit == nil && p.Fitting != profile.Fitting{} && p.Observes != profile.Operations
+	return p.Fit == nil && p.Fitting != profile.Fitting{} && !p.isSurvey()
 }
 
 // fittedSettings returns the settings of the try with the fit of the series.

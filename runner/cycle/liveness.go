@@ -11,7 +11,6 @@ import (
 
 	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
-	"chaosctl/metrics/profile"
 	"chaosctl/runner/clients"
 	"chaosctl/runner/liveness"
 	"chaosctl/runner/load"
@@ -85,7 +84,7 @@ func (l *livenessChecker) config(namespace string) liveness.Config {
 		IsBrief:      l.past.hasFinished && l.past.wasShort && !l.plan.Policy.KeepsFullChecklist,
 		IsSparse:     l.plan.hasBursts(),
 		IsPaced:      s.Rate > 0,
-		IsSurvey:     l.plan.Observes == profile.Operations && s.Rate == 0,
+		IsSurvey:     l.plan.isSurvey() && s.Rate == 0,
 		IsThorough:   l.plan.IsFirst && !l.plan.hasBursts() && s.Rate == 0,
 		LaterChecks:  l.plan.Following,
 		Elapsed:      l.rec.elapsed,

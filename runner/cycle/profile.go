@@ -122,7 +122,7 @@ func (p *profileRecorder) finish() {
 		seen.WritesPerSecond = throughput(h)
 		p.survey.StartMS = timeIn(h, startStage).Milliseconds()
 	})
-	if p.plan.Observes == profile.Operations && p.plan.Sweep == nil {
+	if p.plan.isSurvey() {
 		seen.Survey = &p.survey
 		seen.Requests = slices.DeleteFunc(seen.Requests, p.survey.Excludes)
 	}
