@@ -33,7 +33,7 @@ type aim struct {
 	hit     *proxy.Hit
 }
 
-// arm calls a function at the hit, whose result is the error of that system call.
+// arm lets a follower decide the system call of the hit.
 func (t Target) arm(step sqlitecalls.Step, outcome proxy.Outcome, hit sqlitecalls.Follower) *aim {
 	a := &aim{done: make(chan struct{})}
 	a.stop = t.Watcher.Follow(func(e sqlitecalls.Event) seccomp.Decision {

@@ -82,7 +82,7 @@ func (s *stage) tryPair(ctx context.Context, p *plan, plan race.Plan) {
 	}
 	s.err = window.End(ctx, missed)
 	if missed == nil || len(pair.traces[firstBefore]) > 0 {
-		s.meetNeed(p, true)
+		s.meetNeed(p)
 	}
 	// Without rows, the next pair needs the invariants that this one has waived.
 	needsInvariants := !s.compares(pair.orders[firstBefore]) || pair.orders[firstBefore].isUnseen

@@ -224,12 +224,10 @@ func (s *stage) finish(ctx context.Context) (Result, error) {
 	return s.result, s.err
 }
 
-// meetNeed follows a plan that has run. If its request has not come, that is no part of each run, or its worker is too slow.
-func (s *stage) meetNeed(p *plan, hasHit bool) {
+// meetNeed follows a plan that has tested what it could.
+func (s *stage) meetNeed(p *plan) {
 	s.plansRun++
-	if hasHit || !p.isLate || len(s.ledger.isSlow) == 0 {
-		s.result.Untested = each.Without(s.result.Untested, []string{p.need})
-	}
+	s.result.Untested = each.Without(s.result.Untested, []string{p.need})
 }
 
 // estimateRest extrapolates the time so far to the last plan that a PASS needs.

@@ -272,3 +272,19 @@ func TestWorkerThatPollsAfterTheLearningGetsItsFaults(t *testing.T) {
 		}
 	})
 }
+
+func TestWriteThatADeclinedRunHasMissedStillGetsAFault(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		_, result := search(t, time.Minute, func(s *shop, key string) bool {
+			if s.rounds == 1 && s.fault != nil {
+				s.fault = nil
+				return false
+			}
+			return s.write(key, "orders")
+		})
+		if len(result.Tried) == 0 || len(result.Untested) > 0 {
+			t.Errorf("it has tried %q, and not %q", result.Tried, result.Untested)
+		}
+	})
+}

@@ -65,6 +65,10 @@ func (s *stage) try(ctx context.Context, p *plan) {
 	}
 	o := s.subjectOf(p.Operation)
 	if !s.warmUp(ctx, o) {
+		if isLearnedAgain := s.subjectOf(p.Operation) != o; isLearnedAgain {
+			s.queue = slices.Insert(s.queue, 0, p)
+			return
+		}
 		s.skip(p)
 		return
 	}
@@ -74,8 +78,12 @@ func (s *stage) try(ctx context.Context, p *plan) {
 	s.clearLast()
 	before := s.evaluateIf(ctx, s.isProof(p) && s.compares(o))
 	tries, hasHit := s.disturb(ctx, p, o)
-	s.meetNeed(p, hasHit)
-	if !hasHit {
+	// A request is no part of each run if an acknowledged one lacks it, unless its worker is too slow for the fault.
+	isNeedless := len(tries) > 0 && tries[len(tries)-1].isAcknowledged() && (!p.isLate || len(s.ledger.isSlow) == 0)
+	if hasHit || isNeedless {
+		s.meetNeed(p)
+	}
+	if !hasHit && (isNeedless || p.isLate || p.need == "" || p.original != nil) {
 		s.skip(p)
 	}
 	if len(tries) == 0 {

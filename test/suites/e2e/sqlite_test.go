@@ -49,5 +49,5 @@ func TestTransactionOfSQLitePasses(t *testing.T) {
 func TestSearchThatReadsNoDataIsInconclusive(t *testing.T) {
 	t.Parallel()
 	s := sqliteProject(t).ask(3, "run", "--system", "sqlite_bank.yaml", "--set", "variant=in-memory", "--for", "10s")
-	wantPhrases(t, "the reasons", strings.Join(s.Reasons, "\n"), "the data of node was not read", "all_or_nothing: false")
+	wantPhrases(t, "the reasons", strings.Join(s.Reasons, "\n"), "the data of node, private.db (its lock is never released) was not read", "all_or_nothing: false")
 }

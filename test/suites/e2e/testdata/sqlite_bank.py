@@ -44,5 +44,8 @@ class Handler(BaseHTTPRequestHandler):
 with closing(connect()) as first:
     first.execute("PRAGMA journal_mode = " + os.environ["JOURNAL"])
     first.executescript(SCHEMA)
+    if VARIANT == "in-memory":
+        private = sqlite3.connect("private.db")
+        private.executescript("PRAGMA locking_mode = EXCLUSIVE;" + SCHEMA)
     host, port = sys.argv[1].split(":")
     ThreadingHTTPServer((host, int(port)), Handler).serve_forever()
