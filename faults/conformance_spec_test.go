@@ -74,7 +74,7 @@ func (s suite) checkString(t *testing.T) {
 			late = append(late, "call", "file", "wildcard", "during", "away", "short")
 		}
 		if slices.Contains([]string{"kill", "stop", "pause"}, s.fault.Spec.Name) || s.fault.Spec.ConflictKey == "messages" {
-			late = append(late, "request", "nth", "wait", "peers", "count", "each", "reconnect", "response", "end")
+			late = append(late, "request", "nth", "wait", "peers", "count", "each", "reconnect", "response", "end", "when")
 		}
 		if hasLatePeers && p.Name == "peers" || slices.Contains(late, p.Name) {
 			if strings.Contains(text, p.Name+"="+p.Default) {

@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/renameio/v2"
+
 	"chaosctl/reports"
 	"chaosctl/reports/live"
 	"chaosctl/reports/site"
@@ -38,7 +40,7 @@ func copyFile(t *testing.T, name, dir string) {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(example, name))
 	if err == nil {
-		err = os.WriteFile(filepath.Join(dir, name), text, 0o644)
+		err = renameio.WriteFile(filepath.Join(dir, name), text, 0o644) // The server must not see half of it.
 	}
 	if err != nil {
 		t.Fatal(err)
