@@ -48,6 +48,7 @@ func TestRolesStartAfterTheirDependencies(t *testing.T) {
 	}
 	for _, test := range []struct{ text, order, problem string }{
 		{withDependencies, "schema\nworker\nworker\nweb\n", ""},
+		{strings.Replace(withDependencies, "echo schema", "sleep 1 & echo schema", 1), "schema\nworker\nworker\nweb\n", ""},
 		{strings.Replace(withDependencies, "echo worker", "false", 1), "schema\n", "roles.worker.init"},
 	} {
 		d, err := describe.Parse(test.text, ".")
