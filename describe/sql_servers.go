@@ -2,6 +2,7 @@ package describe
 
 import (
 	"cmp"
+	"iter"
 	"os"
 	"slices"
 	"strings"
@@ -23,23 +24,37 @@ func (p suiteProvider) SQLServers(nodes []cluster.NodeConfig) []sqlstate.Server 
 
 // AllSQLServers includes the nodes of roles with replicas.
 func (p suiteProvider) AllSQLServers(nodes []cluster.NodeConfig) (servers []sqlstate.Server) {
-	t := p.topology
-	for i, n := range nodes {
-		section, _ := t.node(i)
-		if t.roles.Of(i).External {
-			continue
-		}
-		v := p.variables(n)
+	for i, n := range p.ownNodes(nodes) {
+		section, v := n.section, n.variables
 		engine := engineOf(section.system, softwareOf(p.launcher, section, v))
 		server := administrator(engine, p.launcher.imageVariables(section, v))
 		if server.Engine != "" {
 			server.Node = i
-			server.Role = t.roles.Of(i).Name
+			server.Role = n.role
 			server.Address = v.Address
 			servers = append(servers, server)
 		}
 	}
 	return servers
+}
+
+// ownNode is a node that may be a store of the application, since its role is not external.
+type ownNode struct {
+	role      string
+	section   *Node
+	variables expand.Variables
+}
+
+func (p suiteProvider) ownNodes(nodes []cluster.NodeConfig) iter.Seq2[int, ownNode] {
+	return func(yield func(int, ownNode) bool) {
+		for i, n := range nodes {
+			section, _ := p.topology.node(i)
+			role := p.topology.roles.Of(i)
+			if !role.External && !yield(i, ownNode{role.Name, section, p.variables(n)}) {
+				return
+			}
+		}
+	}
 }
 
 func engineOf(system string, s software) sqlstate.Engine {

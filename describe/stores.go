@@ -21,14 +21,9 @@ const (
 
 // Stores returns the nodes that run Redis, Valkey or MongoDB, also those of roles with replicas. It leaves Dial to the caller.
 func (p suiteProvider) Stores(nodes []cluster.NodeConfig) (servers []feed.Server) {
-	t := p.topology
-	for i, n := range nodes {
-		section, _ := t.node(i)
-		if t.roles.Of(i).External {
-			continue
-		}
-		v := p.variables(n)
-		server := feed.Server{Node: i, Role: t.roles.Of(i).Name, Address: v.Address}
+	for i, n := range p.ownNodes(nodes) {
+		section, v := n.section, n.variables
+		server := feed.Server{Node: i, Role: n.role, Address: v.Address}
 		server.Engine = storeEngineOf(section.system, softwareOf(p.launcher, section, v))
 		get := p.launcher.imageVariables(section, v)
 		switch server.Engine {

@@ -28,7 +28,7 @@ type table struct {
 }
 
 // compare returns the rows that differ between two images, given the pages that do.
-func compare(before, after image, pages map[int][]byte, isExcepted func(table, column string) bool) (changes []feed.Change, _ error) {
+func compare(before, after image, pages map[int][]byte, isExcepted func(table, column string) bool) (changes []feed.Change, err error) {
 	if len(pages) == 0 || len(before) == 0 {
 		return nil, nil
 	}
@@ -36,7 +36,7 @@ func compare(before, after image, pages map[int][]byte, isExcepted func(table, c
 	if err != nil {
 		return nil, err
 	}
-	defer conn.Close()                                           //nolint:errcheck // It is only in memory.
+	defer func() { err = errors.Join(err, conn.Close()) }()
 	numbers, _ := json.Marshal(slices.Collect(maps.Keys(pages))) // They are integers.
 	names, err := query(conn, changedTables, string(numbers))
 	if err != nil {
