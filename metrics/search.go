@@ -89,7 +89,7 @@ func (c *searchCounter) add(r Record) {
 	c.clusters += countIf(len(r.PrecededBy) == 0 && (r.Sweep == nil || r.Sweep.TryOf == 0))
 	c.tested += countIf(!r.isIdle() && !r.Control)
 	c.targets.add(r)
-	c.evidence.add(r.Sweep)
+	c.evidence.add(r)
 	if r.Profile != nil {
 		c.survey = cmp.Or(c.survey, r.Profile.Survey)
 	}

@@ -11,11 +11,21 @@ import (
 )
 
 // evidenceCounter finds what no cycle of the sweep has tested. The order of the records does not matter.
-type evidenceCounter struct{ gaps *history.Sweep }
+type evidenceCounter struct {
+	gaps *history.Sweep
+	// ofCalls is the last cycle of the sweep of a suite, which knows what the earlier ones have tested.
+	ofCalls      history.Sweep
+	cycleOfCalls int
+}
 
-func (c *evidenceCounter) add(s *history.Sweep) {
+func (c *evidenceCounter) add(r Record) {
+	s := r.Sweep
+	if s != nil && r.Suite != nil && s.TryOf == 0 && r.Cycle > c.cycleOfCalls {
+		c.ofCalls = *s
+		c.cycleOfCalls = r.Cycle
+	}
 	switch {
-	case s == nil, s.TryOf > 0, s.IsExtra:
+	case s == nil, s.TryOf > 0, s.IsExtra, r.Suite != nil:
 	case c.gaps == nil:
 		c.gaps = new(*s)
 	default:
@@ -31,28 +41,35 @@ func (c *evidenceCounter) add(s *history.Sweep) {
 
 // apply makes a search inconclusive if it lacks the evidence for a PASS.
 func (c *evidenceCounter) apply(s *Summary, took time.Duration) {
-	if c.gaps == nil || s.Verdict == Fail {
-		return
+	if c.gaps != nil && s.Verdict != Fail {
+		applyGaps(s, *c.gaps, took)
+		c.ofCalls.IdleWorkers = nil
 	}
+	if s.Verdict != Fail {
+		applyGaps(s, c.ofCalls, took)
+	}
+}
+
+func applyGaps(s *Summary, gaps history.Sweep, took time.Duration) {
 	var reasons []string
-	if untested := slices.Sorted(slices.Values(c.gaps.Untested)); len(untested) > 0 {
+	if untested := slices.Sorted(slices.Values(gaps.Untested)); len(untested) > 0 {
 		text := "not tested: " + untested[0]
 		if len(untested) > 1 {
 			text += fmt.Sprintf(", and %d more commits, writes, calls or races", len(untested)-1)
 		}
-		if rest := time.Duration(c.gaps.RestMS) * time.Millisecond; rest > 0 {
+		if rest := time.Duration(gaps.RestMS) * time.Millisecond; rest > 0 {
 			reasons = append(reasons, fmt.Sprintf("%s: the search needs --for %v or more", text, roundUpLimit(took+2*rest)))
 		} else {
 			reasons = append(reasons, text+": let that operation succeed more often, or its worker poll within the recovery limit")
 		}
 	}
-	if len(c.gaps.IdleWorkers) > 0 {
+	if len(gaps.IdleWorkers) > 0 {
 		reasons = append(reasons, fmt.Sprintf("the worker %s was never seen to work: add an operation that gives it work, let it poll "+
-			"within the recovery limit, or give it optional: true", strings.Join(c.gaps.IdleWorkers, ", ")))
+			"within the recovery limit, or give it optional: true", strings.Join(gaps.IdleWorkers, ", ")))
 	}
-	if len(c.gaps.Unread) > 0 {
+	if len(gaps.Unread) > 0 {
 		reasons = append(reasons, fmt.Sprintf("the data of %s was not read: add an invariant that reads it, or accept that with "+
-			"all_or_nothing: false", strings.Join(c.gaps.Unread, ", ")))
+			"all_or_nothing: false", strings.Join(gaps.Unread, ", ")))
 	}
 	if len(reasons) > 0 {
 		s.Verdict = Merge(s.Verdict, Inconclusive)

@@ -19,7 +19,7 @@ type searchSource struct {
 	isElastic bool
 	isLocal   bool // its shards can get a sequel
 
-	calls          *search.CallSweep // nil unless it sweeps a suite
+	calls          *search.Sweep // nil unless it sweeps a suite
 	hasOnlyDrivers bool
 
 	sweep      *search.Sweep
@@ -59,16 +59,18 @@ func newSearchSource(p *Plan, numbers *numbering, limit *timeLimit, isLocal bool
 	}
 	s.sweep = s.generator.Sweep()
 	if settings.Calls != "" && settings.Replayed == nil {
-		s.calls = s.generator.Calls()
+		s.calls = s.generator.CallSweep(settings.Calls == search.AlsoCalls && s.hasOnlyDrivers)
 	}
 	return s
 }
 
 func (s *searchSource) next() *try {
-	if t := s.nextOfCalls(); t != nil || s.hasOnlyCalls() || s.calls != nil && s.calls.IsRecording() {
-		return t
+	if s.calls != nil {
+		if t := s.nextOf(s.calls); t != nil || s.hasOnlyCalls() {
+			return t
+		}
 	}
-	if t := s.nextOfSweep(); t != nil {
+	if t := s.nextOf(s.sweep); t != nil {
 		return t
 	}
 	// Other clusters would fill the host before the first profile has added its targets.
@@ -100,18 +102,33 @@ func (s *searchSource) next() *try {
 	return &try{Shard: shard}
 }
 
-// nextOfSweep returns a cycle that chooses its own rounds, or nil. The free numbers after its own are for the tries that fail in it.
-func (s *searchSource) nextOfSweep() *try {
+// hasOnlyCalls reports whether the service has no load for other cycles, or those would test nothing. Drivers may need new data, so
+// they wait for the first cycle of calls.
+func (s *searchSource) hasOnlyCalls() bool {
+	last := s.calls.Suite()
+	if last == nil {
+		return s.plan.Search.Calls == search.OnlyCalls || s.hasOnlyDrivers
+	}
+	isMistake := s.plan.Service.HasTestCommand && last.Calls == 0
+	return s.plan.Search.Calls == search.OnlyCalls || isMistake || s.hasOnlyDrivers && last.NeedsNewData
+}
+
+// nextOf returns a cycle that chooses its own rounds, or nil. The free numbers after its own are for the tries that fail in it.
+func (s *searchSource) nextOf(sweep *search.Sweep) *try {
 	if s.findFreeNumbers() == 0 || s.limit.isOver() || s.owesSequel {
 		return nil
 	}
 	hasOwnCluster := s.plan.Parallel > 1 || !s.isLocal
-	c, order, ok := s.sweep.Next(s.number, time.Until(s.limit.deadline), hasOwnCluster)
+	if sweep == s.calls && s.hasOnlyCalls() {
+		hasOwnCluster = s.plan.Search.Calls == search.OnlyCalls || s.calls.Suite() != nil
+	}
+	c, order, ok := sweep.Next(s.number, time.Until(s.limit.deadline), hasOwnCluster)
 	if !ok {
 		return nil
 	}
 	shard := s.shardOf([]string{c.Schedule})
 	shard.Limits = map[int]time.Duration{shard.First: c.Limit}
+	shard.Recording = sweep.Recording()
 	shard.Sweep = &cycle.Sweep{Order: order}
 	for s.takesBack() && len(shard.Sweep.Numbers) < search.MaxCycles-1 && s.findFreeNumbers() > 0 {
 		shard.Sweep.Numbers = append(shard.Sweep.Numbers, s.number)
@@ -218,16 +235,10 @@ func (s *searchSource) shardOf(schedules []string) Shard {
 // add gives a new record its targets. It also gets the records of an earlier run: those of a resumed campaign, and the late results of
 // its workers.
 func (s *searchSource) add(r *metrics.Record) {
-	if s.calls != nil && s.calls.Learn(r) {
-		return
-	}
 	if r.Cycle >= s.number {
 		s.isStored[r.Cycle] = true
 	}
-	if s.sweep.Learn(*r) {
-		return
-	}
-	if r.Suite != nil { // a resumed campaign begins its sweep of calls again, because no recording is stored
+	if s.calls != nil && s.calls.Learn(*r) || s.sweep.Learn(*r) {
 		return
 	}
 	c, isOpen := s.open[r.Cycle]
@@ -247,7 +258,6 @@ func (s *searchSource) add(r *metrics.Record) {
 }
 
 func (s *searchSource) report(facts *metrics.CampaignInfo) {
-	s.reportCalls(facts)
 	if s.plan.Search.Replayed == nil {
 		facts.Offered = s.plan.Faults
 		facts.Without = s.plan.Search.Without

@@ -2,7 +2,6 @@ package runner
 
 import (
 	"context"
-	"encoding/json"
 	"slices"
 	"time"
 
@@ -23,8 +22,8 @@ type generatedCycles struct {
 	Reserves map[int]time.Duration `json:"reserves,omitempty"`
 	// Sweep lets the only cycle of the shard choose its own rounds.
 	Sweep *cycle.Sweep `json:"sweep,omitempty"`
-	// Baselines spare each cluster the recordings of a suite.
-	Baselines json.RawMessage `json:"baselines,omitempty"`
+	// Recording is that of a suite, with which its sweep goes on.
+	Recording []byte `json:"recording,omitempty"`
 }
 
 // sequel lets a shard go on with cycles that depend on the record of its first one. So the cluster of a survey gets the first faults,

@@ -135,7 +135,7 @@ func (s Shard) tryOf(number int) cycle.Try {
 		t.Deadline = s.lastStart(number)
 	}
 	t.LoadLimit = s.Limits[number]
-	t.Baselines = s.Baselines
+	t.Recording = s.Recording
 	if s.Sweep != nil {
 		t.Sweep = s.Sweep
 		t.Policy.SkipsDrivers = true

@@ -26,9 +26,6 @@ func (s *sweepProgress) advance(e event.Event) {
 }
 
 func (s *sweepProgress) add(r metrics.Record) {
-	if r.Profile != nil && r.Profile.Survey != nil {
-		s.planned = max(s.planned, r.Profile.Survey.SweepRounds)
-	}
 	if s.last != nil && s.last.Cycle == r.Cycle {
 		s.last = nil
 	}

@@ -5,16 +5,14 @@ import (
 
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
-	"chaosctl/metrics/profile"
 	"chaosctl/runner/event"
 )
 
 func TestSweepProgressCountsEachRoundOnce(t *testing.T) {
 	t.Parallel()
 	var s sweepProgress
-	s.add(metrics.Record{Cycle: 1, Profile: &profile.Profile{Survey: &profile.Survey{SweepRounds: 8}}})
 	for _, fault := range []string{"race", `drop_acks(request="INSERT INTO orders")`, `drop_acks(request="INSERT INTO orders")`} {
-		s.advance(event.Event{Cycle: 2, Message: "order", FaultWindow: &history.FaultWindow{Fault: fault}})
+		s.advance(event.Event{Cycle: 2, Planned: 8, Message: "order", FaultWindow: &history.FaultWindow{Fault: fault}})
 	}
 	if got, want := s.String(), "swept 25 %  order: lost response at INSERT INTO orders"; !s.isRunning() || got != want {
 		t.Errorf("got %q, want %q", got, want)

@@ -19,6 +19,8 @@ type Suite struct {
 	Suspected bool `json:"suspected,omitempty"`
 	// Failed is set if a test has failed under these faults twice, and has passed without them in between.
 	Failed *FailedTest `json:"failed,omitempty"`
+	// NeedsNewData is set if the tests have passed once, and then failed on the same data.
+	NeedsNewData bool `json:"needs_new_data,omitempty"`
 	// Notes has the observations that fail nothing.
 	Notes []string `json:"notes,omitempty"`
 }

@@ -31,6 +31,8 @@ type Profile struct {
 	Survey          *Survey          `json:"survey,omitempty"`
 	// Gaps say what could not be observed, and why.
 	Gaps []string `json:"gaps,omitempty"`
+	// Recording is that of a suite. It has values of the application, so the search takes it out before the record is stored.
+	Recording []byte `json:"recording,omitempty"`
 }
 
 // Phase is the situation of a node.

@@ -1,7 +1,6 @@
 package profile
 
 import (
-	"encoding/json"
 	"slices"
 	"time"
 
@@ -29,18 +28,12 @@ type Survey struct {
 	Pairs     []history.Pair `json:"pairs,omitempty"`
 	Contended []string       `json:"contended,omitempty"`
 
-	// Baselines are the changes of undisturbed operations in an SQL database. They derive from its values, so the search takes them out
-	// before the record is stored.
-	Baselines json.RawMessage `json:"baselines,omitempty"`
-
 	// Fit fills in the settings that it has derived, if they differ from the defaults.
 	FittedClients       int   `json:"fitted_clients,omitempty"`
 	FittedWrites        int   `json:"fitted_writes,omitempty"`
 	FittedMaxRecoveryMS int64 `json:"fitted_max_recovery_ms,omitempty"`
 	// SweepMS is the search's estimate of the time until each request that changes something has had a fault. It is 0 if no request can get one.
 	SweepMS int64 `json:"sweep_ms,omitempty"`
-	// SweepRounds is the number of rounds that the search has planned for the sweep and its races.
-	SweepRounds int `json:"sweep_rounds,omitempty"`
 }
 
 // StartsSlowly reports whether a start takes SlowStart or more. The receiver may be nil.

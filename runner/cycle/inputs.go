@@ -2,7 +2,6 @@ package cycle
 
 import (
 	"context"
-	"encoding/json"
 	"time"
 
 	"chaosctl/cluster"
@@ -99,8 +98,8 @@ type Try struct {
 	Fitting profile.Fitting
 	// Sweep lets the cycle choose its own rounds. It may be nil.
 	Sweep *Sweep
-	// Baselines are the recordings of a suite, if the campaign has them.
-	Baselines json.RawMessage
+	// Recording is that of a suite, if an earlier cycle of its sweep has made one.
+	Recording []byte
 
 	// Deadline is the time after which Policy.EndsEarly begins no further round; zero for none.
 	Deadline time.Time
@@ -108,5 +107,4 @@ type Try struct {
 	LoadLimit time.Duration
 
 	experiment *Experiment // adds its stages to those of the schedule; may be nil
-	suite      *suiteRun   // nil unless the workload is history.Calls
 }

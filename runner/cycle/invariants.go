@@ -64,9 +64,6 @@ type audit struct {
 
 func newAudit(s scope, load *loadDriver) *audit {
 	auditor, _ := s.plan.Server.(Auditor)
-	if s.plan.runsSuite() { // invariants may rely on the operations, and their requests would count as calls
-		auditor = nil
-	}
 	return &audit{scope: s, auditor: auditor, backlog: newWorkBacklog(s.plan, load)}
 }
 
@@ -82,13 +79,16 @@ func (a *audit) begin(ctx context.Context) {
 	if a.auditor == nil {
 		return
 	}
-	a.rec.history.Invariants = a.auditor.Invariants()
+	a.rec.history.Invariants = slices.DeleteFunc(a.auditor.Invariants(), a.needsOperations)
 	if len(a.plan.precededBy) == 0 {
 		a.auditor.Forget()
 	}
 	a.startEach(ctx, appliesBeforeLoad, func(evaluate evaluateFunc) { evaluate() }).Wait()
 	a.watch(ctx)
 }
+
+// needsOperations reports whether an invariant reads back operations, of which the sweep of a suite has none.
+func (a *audit) needsOperations(v history.Invariant) bool { return v.Each != "" && a.plan.runsSuite() }
 
 // pauseWatchers ends the evaluations in the background, until resume is called.
 func (a *audit) pauseWatchers(ctx context.Context) (resume func()) {

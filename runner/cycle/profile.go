@@ -25,6 +25,7 @@ type profileRecorder struct {
 	*profiledState
 	observedUntil time.Duration // 0 while that is open
 	survey        profile.Survey
+	recording     []byte
 }
 
 func (p *profileRecorder) isActive() bool { return p.observes(profile.StepsAndLinks) }
@@ -126,6 +127,7 @@ func (p *profileRecorder) finish() {
 		seen.Survey = &p.survey
 		seen.Requests = slices.DeleteFunc(seen.Requests, p.survey.Excludes)
 	}
+	seen.Recording = p.recording
 	p.rec.profile = &seen
 }
 

@@ -28,7 +28,7 @@ type providerObserver struct {
 func (p *providerObserver) begin() {
 	roles := p.plan.System.Roles
 	hasProvider := slices.ContainsFunc(roles, func(r history.Role) bool { return r.External })
-	if hasProvider && p.requests.proxy != nil && p.load.workload.BeginCued != nil {
+	if hasProvider && p.requests.proxy != nil && (p.load.workload.BeginCued != nil || p.plan.runsSuite()) {
 		p.requests.proxy.Transcribe(func(l proxy.Link) bool { return roles.Of(l.To).External && !roles.Of(l.From).External })
 		p.source = providerfeed.New(roles, p.requests.proxy.TakeTranscripts)
 	}

@@ -11,7 +11,6 @@ import (
 	"chaosctl/runner/cycle/behaviour"
 	"chaosctl/runner/event"
 	"chaosctl/runner/liveness"
-	"chaosctl/runner/suite"
 )
 
 // deployment is the state that lasts as long as a cluster. With Series.Reuse, that is several cycles. Each part of a cycle gets only
@@ -52,7 +51,8 @@ type pastCycles struct {
 	refused           cluster.Refusals // by the confinements of all clusters
 	read              readCalibration
 	behaviours        behaviour.Known
-	recordings        []suite.Recording
+	recording         []byte                    // of a suite
+	needsCluster      bool                      // the schedule of that suite has more to run
 	served            map[string]liveness.Known // by workload and number of nodes
 	usual             map[string]liveness.Usual // the same
 

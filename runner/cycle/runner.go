@@ -58,7 +58,7 @@ func (r Result) Problem() string {
 // count as final, and a resumed campaign would keep it.
 func (r *Runner) Run(ctx context.Context, number, firstAttempt int) Result {
 	firstAttempt = r.firstAttempt(number, firstAttempt)
-	if r.runsSuite() {
+	if r.runsSuite() && r.Sweep == nil {
 		return r.runSuite(ctx, runID{number: number, attempt: firstAttempt})
 	}
 	attempt := firstAttempt

@@ -37,7 +37,7 @@ func (c *cycle) stages(yield func([]stage) bool) {
 	if c.plan.experiment != nil && !yield(c.experimentStages(load, settleA, []stage{restart, probe, settleB})) {
 		return
 	}
-	if c.plan.runsSuite() && !yield([]stage{{name: history.LoadStage, run: c.runSuite}, settleA, restart, {name: history.RecoverStage, run: c.checkLiveness}}) {
+	if c.plan.runsSuite() && !yield([]stage{{name: history.LoadStage, run: c.sweepCalls}, settleA, restart, {name: history.RecoverStage, run: c.checkLiveness}}) {
 		return
 	}
 	if c.needsOtherSettings && !yield([]stage{settleA}) { // no round follows the writes of its survey

@@ -1,229 +1,165 @@
 package cycle
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
-	"chaosctl/cluster/sqlstate"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/input/secret"
 	"chaosctl/internal/stdlib/each"
+	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
-	"chaosctl/runner/injection"
 	"chaosctl/runner/load/application"
-	"chaosctl/runner/race"
 	"chaosctl/runner/suite"
+	"chaosctl/runner/sweep"
 )
 
-// suiteStage runs the drivers once, with the faults of the schedule at their calls. It implements suite.Service.
-type suiteStage struct {
-	*chain
+func (t *Try) runsSuite() bool { return t.Workload.Name == history.Calls && !t.hasOperations() }
 
-	profile *profileRecorder
-	faults  []*scheduledFault // by position
-	windows *windowRecorder
-	sampler sqlstate.Sampler
-	problem error // why the database cannot be read
+// runSuite runs a schedule of the workload history.Calls. Tests that need new data get a further cluster for each of their passes, and
+// the last one with a fault has the result.
+func (r *Runner) runSuite(ctx context.Context, id runID) (result Result) {
+	for {
+		r.past.needsCluster = false
+		next, _ := r.attempt(ctx, id)
+		isFinal := !r.past.needsCluster || next.Record.Interrupted || next.StopReason != nil || next.Record.Verdict == metrics.Fail
+		if result.History == nil || next.Record.Suite == nil || len(next.Record.Suite.Tries) > 0 || len(result.Record.Suite.Tries) == 0 {
+			result = next
+		}
+		if isFinal || next.Record.Suite == nil {
+			return result
+		}
+	}
 }
 
-func (c *cycle) runSuite(ctx context.Context) error {
-	s := &suiteStage{chain: c.chain, profile: c.profile, windows: &windowRecorder{scope: c.scope, isSolo: true}}
+// gatedStage keeps the requests of the checks from counting as calls of the tests.
+type gatedStage struct {
+	*sweepStage
+	gate *suite.Gate
+}
+
+func (s gatedStage) Evaluate(ctx context.Context, since, until time.Duration) map[string]sweep.Evaluation {
+	defer s.gate.Bypass()()
+	return s.sweepStage.Evaluate(ctx, since, until)
+}
+
+func (s gatedStage) IsUndamaged(ctx context.Context) bool {
+	defer s.gate.Bypass()()
+	return s.sweepStage.IsUndamaged(ctx)
+}
+
+func (s gatedStage) Restart(ctx context.Context) bool {
+	defer s.gate.Bypass()()
+	return s.sweepStage.Restart(ctx)
+}
+
+// sweepCalls is the stage of load in a cycle of the workload history.Calls.
+func (c *cycle) sweepCalls(ctx context.Context) error {
 	c.progress.next = len(c.plan.Schedule.Rounds)
 	lab, canIntercept := c.plan.Lab.(suite.Interceptor)
+	rounds, err := c.chain.callRounds()
 	if !canIntercept {
-		return &event.StopReason{Code: event.HarnessFailed, Message: "the workload calls needs the sandbox, where chaosctl can see the calls of tests"}
+		err = errors.New("the workload calls needs the sandbox, where chaosctl can see the calls of tests")
 	}
-	config, err := s.configure()
 	if err != nil {
 		return &event.StopReason{Code: event.HarnessFailed, Message: err.Error()}
 	}
-	defer s.sampler.Close()
-	result, err := suite.Sweep(ctx, config, lab, c.plan.System.Roles.Serving(c.plan.Settings.Nodes), s.runDrivers)
-	if err != nil || ctx.Err() != nil {
-		return errors.Join(err, context.Cause(ctx))
+	gate, err := suite.Open(ctx, lab, c.plan.System.Roles.Serving(c.plan.Settings.Nodes), c.runDrivers)
+	if err != nil {
+		return err
 	}
-	if config.Known == nil {
-		s.finishRecording(ctx, &result)
+	c.rec.withHistory(func(h *history.History) { h.Suite = &history.Suite{} })
+	var found sweep.SuiteResult
+	run := func(s *sweepStage, config sweep.Config, order *sweep.Order) (result sweep.Result, err error) {
+		recording := c.nodes.past.recording
+		if order != nil {
+			recording = c.plan.Recording
+		}
+		result, found, err = sweep.SweepCalls(ctx, gatedStage{s, gate}, config, gate, order, rounds, recording)
+		c.nodes.past.recording = found.Recording
+		c.nodes.past.needsCluster = order == nil && result.Left > 0 && !result.HasEnded
+		return result, errors.Join(err, gate.Close(ctx))
 	}
-	if config.Known != nil && s.plan.Policy.EndsEarly { // the recordings of the search have said that
-		result.Broken = ""
+	if c.plan.Sweep != nil {
+		err = c.chain.searchWith(ctx, nil, run)
+		c.profile.recording = found.Recording
+	} else {
+		_, err = c.chain.sweep(ctx, nil, func(s *sweepStage, config sweep.Config) (sweep.Result, error) { return run(s, config, nil) })
 	}
-	s.record(&result)
-	return s.addMissed(ctx, result.Tries)
+	c.recordSuite(found, gate.Unseen())
+	return cmp.Or(err, c.chain.keepOneWindowEach(ctx, rounds))
 }
 
-// addMissed records the faults that have hit nothing. A screening run leaves them to the next one, and needs only one window.
-func (s *suiteStage) addMissed(ctx context.Context, tries []history.CallTry) (err error) {
-	for _, f := range s.faults {
-		hasHit := slices.ContainsFunc(tries, func(t history.CallTry) bool { return t.Window == s.plan.windowID(f) })
-		if !hasHit && (!s.plan.screens() || s.countWindows() == 0) {
-			reason := fmt.Sprintf("no call of %q has caused its request on the links that node, peers and direction select", s.plan.Schedule.Rounds[f.position].Operation())
-			err = errors.Join(err, s.windows.addMissed(ctx, f, &fault.NoTargetError{Fault: f.Spec.Name, Reason: reason}))
+func (c *chain) callRounds() (rounds []sweep.Round, _ error) {
+	for i, round := range c.plan.Schedule.Rounds {
+		switch {
+		case len(round.Faults) == 0:
+		case !isTry(round):
+			return nil, fmt.Errorf(`with the workload %s, each round needs a route and one fault at a request, as in: on operation "POST /orders" server_error(request="INSERT*",count=1) with(burst=1)`, history.Calls)
+		default:
+			f := c.faults.faultsOf(i)[0]
+			rounds = append(rounds, sweep.Round{Operation: round.Operation(), Fault: f.Fault, Position: f.position})
+		}
+	}
+	return rounds, nil
+}
+
+// keepOneWindowEach follows the rounds of a schedule, each of which may have met several calls, or none.
+func (c *chain) keepOneWindowEach(ctx context.Context, rounds []sweep.Round) (err error) {
+	for _, r := range rounds {
+		f := &scheduledFault{Fault: r.Fault, position: r.Position}
+		var own []history.FaultWindow
+		c.rec.withHistory(func(h *history.History) {
+			isOwn := func(w history.FaultWindow) bool { return w.ID == c.plan.windowID(f) }
+			own = each.Filter(h.FaultWindows, func(w history.FaultWindow) bool { return isOwn(w) && w.Effective })
+			h.FaultWindows = append(slices.DeleteFunc(h.FaultWindows, isOwn), own[max(0, len(own)-1):]...)
+		})
+		if len(own) == 0 {
+			reason := fmt.Sprintf("no call of %q has caused its request on the links that node, peers and direction select", r.Operation)
+			err = errors.Join(err, (&windowRecorder{scope: c.scope}).addMissed(ctx, f, &fault.NoTargetError{Fault: f.Spec.Name, Reason: reason}))
 		}
 	}
 	return err
 }
 
-func (s *suiteStage) configure() (suite.Config, error) {
-	run := s.plan.suite
-	config := suite.Config{
-		Service: s, Roles: s.plan.System.Roles, Proxy: s.requests.proxy, Patience: s.plan.Settings.RecoveryLimit(),
-		Known: run.known, Screens: s.plan.screens(), IsControl: run.isControl,
-	}
-	app, _ := s.plan.Server.(describedApplication) // only a description has drivers
-	servers := s.dialed(app.SQLServers(s.nodes.configs()))
-	config.SQLNodes = each.Map(servers, func(server sqlstate.Server) int { return server.Node })
-	config.HasWorkers = len(s.workerNodes(servers)) > 0
-	if isCompared, _, except := app.AllOrNothing(); isCompared {
-		s.sampler = sqlstate.Sampler{Servers: servers, Except: except, Catalog: &sqlstate.Catalog{}}
-	}
-	if run.known == nil {
-		return config, nil
-	}
-	for i, round := range s.plan.Schedule.Rounds {
-		_, isRace := race.PlanOf(round)
-		if len(round.Faults) != 1 || round.Operation() == "" || !isRace && round.Faults[0].Param("request") == "" || config.Proxy == nil {
-			return config, fmt.Errorf(`with the workload %s, each round needs a route and one fault at a request, as in: on operation "POST /orders" server_error(request="INSERT*",count=1) with(burst=1)`, history.Calls)
-		}
-		f := &s.chain.faults.faultsOf(i)[0]
-		s.faults = append(s.faults, f)
-		config.Tries = append(config.Tries, &suite.Try{
-			Position: i, Window: s.plan.windowID(f), Route: round.Operation(), IsRace: isRace,
-			Request: f.Param("request"), Ends: each.Filter([]string{f.Param("node"), f.Param("peers")}, s.isRole),
-		})
-	}
-	return config, nil
-}
-
-func (s *suiteStage) isRole(name string) bool {
-	return slices.ContainsFunc(s.plan.System.Roles, func(r history.Role) bool { return r.Name == name })
-}
-
-func (s *suiteStage) runDrivers(ctx context.Context) (tests suite.Tests) {
-	runner, _ := s.plan.Server.(application.DriverRunner) // the workload has checked that
+func (c *cycle) runDrivers(ctx context.Context) (tests suite.Tests) {
+	runner, _ := c.plan.Server.(application.DriverRunner) // The workload has checked that.
+	serving := c.nodes.node(c.plan.System.Roles.Serving(c.plan.Settings.Nodes)[0]).Config()
 	for _, name := range runner.SweptDrivers() {
-		tests.Add(runner.RunWhole(ctx, s.nodes.node(s.nodes.writer(ctx)).Config(), name))
+		tests.Add(runner.RunWhole(ctx, serving, name))
 	}
 	return tests
 }
 
-// finishRecording hands the recording to the search. If other cycles follow, it finds out whether those can repeat the drivers.
-func (s *suiteStage) finishRecording(ctx context.Context, result *suite.Result) {
-	areRepeated := !s.plan.System.HasTestCommand || !s.plan.System.Roles.AreDifferent()
-	if len(s.plan.Schedule.Faults()) == 0 && areRepeated && result.Calls > 0 && len(result.Tests.Failed) == 0 {
-		result.Recording.NeedsNewData = len(s.runDrivers(ctx).Failed) > 0
+func (c *cycle) recordSuite(found sweep.SuiteResult, unseen []string) {
+	for _, calls := range unseen {
+		found.Notes = append(found.Notes, "not seen, and so not tested: "+calls)
 	}
-	s.profile.survey.Baselines, _ = json.Marshal(result.Recording) // without it, the search says that the tests have not run
+	isEmpty := found.FirstRun != nil && found.Calls == 0
 	switch {
-	case !s.plan.System.HasTestCommand && s.plan.Policy.EndsEarly: // the other cycles judge the drivers, without the delays of the gate
-		result.Notes = each.Without(append(result.Notes, result.Broken), []string{""})
-		result.Broken = ""
-	case result.Calls == 0 && result.Broken != "":
-		result.Problem = "the command has failed before its first HTTP call to the application: " + result.Tests.Describe("").Assertion
-		result.Broken = ""
-	case result.Calls == 0:
-		result.Problem = "the command has made no call over plain HTTP to a role that serves. Point the tests at $CHAOS_ADDRESS, or at localhost " +
+	case !c.plan.System.HasTestCommand && c.plan.Policy.EndsEarly: // The other cycles judge the drivers, without the delays of the gate.
+		found.Notes = each.Without(append(found.Notes, found.Broken), []string{""})
+		found.Broken = ""
+		found.Problem = ""
+	case isEmpty && found.Broken != "":
+		found.Problem = "the command has failed before its first HTTP call to the application: " + found.FirstRun.Describe("").Assertion
+		found.Broken = ""
+	case isEmpty:
+		found.Problem = "the command has made no call over plain HTTP to a role that serves. Point the tests at $CHAOS_ADDRESS, or at localhost " +
 			"with the role's port. Tests that call the application in their own process, as with Django's TestCase, need chaosctl up and the fixture chaos"
+	case !c.plan.System.Roles.AreDifferent():
+		found.Problem = ""
 	}
-}
-
-func (s *suiteStage) record(result *suite.Result) {
-	s.plan.suite.confirm(result)
-	s.plan.suite.result = result
-	app, _ := s.plan.Server.(describedApplication)
-	_, isGuaranteed, except := app.AllOrNothing()
-	s.rec.withHistory(func(h *history.History) {
-		h.Suite = new(secret.AllFields(s.plan.Redactor, result.Suite))
-		if len(s.sampler.Servers) > 0 {
-			h.Database = &history.Database{IsJudged: true, IsGuaranteed: isGuaranteed, Except: except, Compared: len(result.Tries)}
-			h.Database.Effects = secret.AllFields(s.plan.Redactor, result.Effects)
-			for i := range h.Database.Effects {
-				h.Database.Effects[i].Ended = s.rec.elapsed()
-			}
-			if s.problem != nil {
-				h.Database.Problem = s.problem.Error()
-			}
+	c.rec.withHistory(func(h *history.History) {
+		if len(h.Suite.Tries) > 0 { // A problem has ended the stage.
+			found.Tries = h.Suite.Tries
+			found.Failed = h.Suite.Failed
 		}
+		h.Suite = new(secret.AllFields(c.plan.Redactor, found.Suite))
 	})
 }
-
-// Read implements suite.Service.
-func (s *suiteStage) Read(ctx context.Context) *sqlstate.Sample {
-	if len(s.sampler.Servers) == 0 {
-		return nil
-	}
-	sample, err := s.sampler.Read(ctx)
-	if ctx.Err() == nil {
-		s.problem = err
-	}
-	return sample
-}
-
-// Inject implements suite.Service.
-func (s *suiteStage) Inject(ctx context.Context, try *suite.Try) (heal func() bool, _ error) {
-	s.rec.emitSweep(try.Route, s.faults[try.Position].Fault, 0, false)
-	f := s.faults[try.Position]
-	moment := injection.Moment{Rand: s.plan.stream(f.purpose(forFault)), Elapsed: s.rec.elapsed, Primary: s.nodes.writer(ctx)}
-	active, err := s.nodes.harness.Inject(ctx, f.Fault, moment)
-	if err != nil {
-		return nil, err
-	}
-	return func() bool {
-		err := active.Heal(ctx)
-		w := s.windows.of(active, f)
-		w.Requests = s.windows.public(injection.Requests(active))
-		if err != nil || len(w.Requests) > 0 { // a checker reports a fault that is not healed
-			s.add(w)
-		}
-		return len(w.Requests) > 0
-	}, nil
-}
-
-// Hold implements suite.Service.
-func (s *suiteStage) Hold(try *suite.Try, at suite.Hold) (held <-chan struct{}, _ func() bool) {
-	s.rec.emitSweep(try.Route, s.faults[try.Position].Fault, 0, false)
-	began := s.rec.elapsed()
-	held, release := s.requests.hold(at)
-	return held, func() bool {
-		hit := release()
-		if hit != nil {
-			s.add(history.FaultWindow{
-				ID: try.Window, Fault: s.faults[try.Position].String(), Alone: true, Effective: true, Requests: []history.RequestHit{*hit},
-				Nodes: []int{min(hit.From, hit.To), max(hit.From, hit.To)}, Facts: map[string]int64{history.RequestsHit: 1},
-				Planned: s.rec.elapsed() - began, InjectStarted: began, ActiveFrom: began, HealStarted: s.rec.elapsed(), Healed: s.rec.elapsed(),
-			})
-		}
-		return hit != nil
-	}
-}
-
-// add clears the earlier faults, after which the service has got as far as another request. A failed test may come from any of them.
-func (s *suiteStage) add(w history.FaultWindow) {
-	s.rec.withHistory(func(h *history.History) { // a fault may hit several calls
-		h.FaultWindows = slices.DeleteFunc(h.FaultWindows, func(other history.FaultWindow) bool { return other.ID == w.ID })
-	})
-	if !s.plan.suite.isRepeat {
-		s.clear(0)
-	}
-	w.Settlings = 0 // the calls decide the order of the rounds
-	s.windows.add(w)
-	if !s.plan.screens() {
-		s.rec.emitFault(event.FaultInjected, w)
-		s.rec.emitFault(event.FaultHealed, w)
-	}
-}
-
-// HasCrashed implements suite.Service. Docker or systemd may restart the node, but the call has lost its process anyway.
-func (s *suiteStage) HasCrashed() (has bool) {
-	s.rec.withHistory(func(*history.History) { has = s.nodes.hasUnexplainedExit() })
-	return has
-}
-
-// IsOverdue implements suite.Service.
-func (s *suiteStage) IsOverdue() bool { return s.plan.isOverdue() }
-
-func (t *Try) runsSuite() bool { return t.Workload.Name == history.Calls && !t.hasOperations() }

@@ -39,7 +39,7 @@ type Sweep struct {
 // sweepStage gives package sweep the clients, the databases, the faults and the checks of a chain. It implements sweep.Service.
 type sweepStage struct {
 	*chain
-	bursts  *clients.Bursts
+	bursts  *clients.Bursts // It is nil for the calls of tests.
 	windows *windowRecorder
 	*stores
 
@@ -69,13 +69,21 @@ func isTry(round schedule.Round) bool {
 
 // search runs the sweep of a search.
 func (c *chain) search(ctx context.Context, bursts *clients.Bursts) error {
+	return c.searchWith(ctx, bursts, func(s *sweepStage, config sweep.Config, order *sweep.Order) (sweep.Result, error) {
+		if c.requests.proxy == nil && !c.requests.sqlite.HasSeenDatabase() {
+			return sweep.Result{}, nil
+		}
+		return sweep.Search(ctx, s, config, order)
+	})
+}
+
+// searchWith runs a stage that chooses its own rounds, and records how far it has got.
+func (c *chain) searchWith(ctx context.Context, bursts *clients.Bursts, run func(*sweepStage, sweep.Config, *sweep.Order) (sweep.Result, error)) error {
 	c.isSpent = true
 	c.rec.withHistory(func(h *history.History) { h.Sweep = &history.Sweep{IsExtra: c.plan.Sweep.IsExtra} })
-	result, err := c.sweep(ctx, bursts, func(s *sweepStage, config sweep.Config) (result sweep.Result, err error) {
+	result, err := c.sweep(ctx, bursts, func(s *sweepStage, config sweep.Config) (sweep.Result, error) {
 		config.Until = min(config.Until, c.rec.elapsed()+cmp.Or(c.plan.LoadLimit, longestSweep))
-		if c.requests.proxy != nil || c.requests.sqlite.HasSeenDatabase() {
-			result, err = sweep.Search(ctx, s, config, &c.plan.Sweep.Order)
-		}
+		result, err := run(s, config, &c.plan.Sweep.Order)
 		evidence := history.Sweep{
 			Left: result.Left, IsExtra: c.plan.Sweep.IsExtra, Untested: result.Untested, RestMS: result.Rest.Milliseconds(),
 			IdleWorkers: s.idleWorkers(), Unread: s.unreadStores(config),
@@ -129,10 +137,12 @@ func (c *chain) checkRace(round schedule.Round) error {
 
 // sweep runs a stage while nothing else sends requests, because a fault could hit those in place of its own.
 func (c *chain) sweep(ctx context.Context, bursts *clients.Bursts, run func(*sweepStage, sweep.Config) (sweep.Result, error)) (sweep.Result, error) {
-	defer clients.Direct{Load: bursts.Load}.HoldProbes()()
 	limited, cancel := context.WithTimeout(ctx, c.plan.Settings.RecoveryLimit())
 	defer cancel()
-	bursts.Rest(limited)
+	if bursts != nil {
+		defer clients.Direct{Load: bursts.Load}.HoldProbes()()
+		bursts.Rest(limited)
+	}
 	if monitor := c.work.liveness.monitor; monitor != nil {
 		defer monitor.Postpone(limited)()
 	}
@@ -158,7 +168,7 @@ func (c *chain) sweep(ctx context.Context, bursts *clients.Bursts, run func(*swe
 func (s *sweepStage) configure() sweep.Config {
 	config := sweep.Config{
 		ComparesRows: len(s.sources) > 0, IsStrict: s.isStrict, HasWorkers: len(s.workers) > 0,
-		HasInvariants: s.audit.auditor != nil && len(s.audit.auditor.Invariants()) > 0,
+		HasInvariants: len(s.rec.history.Invariants) > 0,
 		Limit:         s.plan.Settings.RecoveryLimit(), Until: history.Unbounded, Cutoff: history.Unbounded,
 		Seed: s.plan.stream(forMoment).Uint64(),
 	}

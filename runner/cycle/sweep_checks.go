@@ -26,7 +26,7 @@ func (s *sweepStage) Evaluate(ctx context.Context, since, until time.Duration) m
 	auditor, canAsk := s.audit.auditor.(windowAuditor)
 	for _, v := range s.audit.auditor.Invariants() {
 		nodes := s.audit.nodesOf(v)
-		if !canAsk || len(nodes) == 0 {
+		if !canAsk || len(nodes) == 0 || s.audit.needsOperations(v) {
 			continue
 		}
 		group.Go(func() {
@@ -114,6 +114,8 @@ func (s *sweepStage) Restart(ctx context.Context) bool {
 		}
 	}
 	s.plan.expireLogins()
-	s.bursts.Rebalance()
+	if s.bursts != nil {
+		s.bursts.Rebalance()
+	}
 	return true
 }

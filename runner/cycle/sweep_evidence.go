@@ -89,7 +89,7 @@ func (s *sweepStage) uncompared() (unread []string) {
 // unreadStores returns those of the uncompared roles about whose data the search can say nothing.
 func (s *sweepStage) unreadStores(c sweep.Config) []string {
 	writes := slices.ContainsFunc(c.Operations, func(o application.Operation) bool { return !o.IsRead })
-	if !s.isWanted || c.HasInvariants || !writes {
+	if !s.isWanted || c.HasInvariants || !writes && !s.plan.runsSuite() {
 		return nil
 	}
 	return s.uncompared()

@@ -61,8 +61,12 @@ func (s *sweepStage) Inject(ctx context.Context, r sweep.Round) (sweep.Injection
 	i.arm = sync.OnceFunc(func() { close(i.armed) })
 	s.injections[i.window] = i
 	s.faults.logs.mark()
-	moment := injection.Moment{
-		Rand: s.plan.stream(f.purpose(forFault)), Elapsed: s.rec.elapsed, Primary: s.bursts.Primary(), Requests: s.bursts.Part, Pacer: i,
+	moment := injection.Moment{Rand: s.plan.stream(f.purpose(forFault)), Elapsed: s.rec.elapsed, Pacer: i}
+	if s.bursts != nil {
+		moment.Primary = s.bursts.Primary()
+		moment.Requests = s.bursts.Part
+	} else {
+		moment.Primary = s.plan.System.Roles.Serving(s.plan.Settings.Nodes)[0]
 	}
 	h := &healer{scope: s.scope, logs: s.faults.logs, windows: s.windows, cleanup: s.faults.cleanup, leases: &s.faults.leases, duty: s.faults.duty}
 	go func() {

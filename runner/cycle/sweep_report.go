@@ -11,6 +11,7 @@ import (
 
 	"chaosctl/faults/proxy"
 	"chaosctl/internal/files/private"
+	"chaosctl/internal/input/secret"
 	"chaosctl/internal/stdlib/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
@@ -30,6 +31,7 @@ const maxKeptLog = 1 << 20
 // an excerpt: one round, its operations and its evidence. The ordinary checkers judge that, and it is stored at once. Its schedule is
 // the reproducer. Without a free number for such a record, the evidence stays in the history of the cycle, which then ends.
 func (s *sweepStage) Report(ctx context.Context, p sweep.Problem) (goesOn bool) {
+	p.Call, p.Test = secret.AllFields(s.plan.Redactor, p.Call), secret.AllFields(s.plan.Redactor, p.Test)
 	if s.plan.Sweep == nil || len(s.plan.Sweep.Numbers) == 0 {
 		s.editWindow(p.Window, func(w *history.FaultWindow) { blame(w, p) })
 		s.rec.withHistory(func(h *history.History) { addEvidence(h, p, false) })
@@ -68,6 +70,9 @@ func blame(w *history.FaultWindow, p sweep.Problem) {
 
 // addEvidence adds a problem to a history. Only an excerpt has no other fault after which an eventual invariant would get time again.
 func addEvidence(h *history.History, p sweep.Problem, isExcerpt bool) {
+	if p.Call != nil {
+		h.Suite = &history.Suite{Calls: 1, Tries: []history.CallTry{*p.Call}, Failed: p.Test}
+	}
 	if p.Duplicate != nil {
 		h.Providers = &history.Providers{Compared: 1, Repeats: []history.Repeat{*p.Duplicate}}
 	} else if p.Effect != nil {
@@ -101,6 +106,9 @@ func (s *sweepStage) excerpt(own *plan, p sweep.Problem) *recorder {
 	if p.Effect != nil {
 		p.Effect.Window = window
 	}
+	if p.Call != nil {
+		p.Call.Window = window
+	}
 	h.Operations = p.Operations
 	h.Expectations.Writes = h.Planned()
 	h.Sweep = &history.Sweep{TryOf: s.plan.number}
@@ -119,7 +127,7 @@ func (s *sweepStage) excerpt(own *plan, p sweep.Problem) *recorder {
 			}
 		}
 	})
-	if p.Effect == nil && len(p.Broken) == 0 {
+	if p.IsCrash {
 		s.moveCrashes(h)
 	}
 	addEvidence(h, p, true)
@@ -154,7 +162,7 @@ func (s *sweepStage) outputOf(rec *recorder, p sweep.Problem) []history.OutputLi
 	const logDelay = 100 * time.Millisecond
 	selection := output.Selection{Start: rec.started, Redact: s.plan.Redactor.Text}
 	selection.Until = rec.started.Add(rec.history.Stages[len(rec.history.Stages)-1].Ended)
-	if p.Effect != nil {
+	if p.Effect != nil || p.Call != nil && !p.IsCrash {
 		selection.Until = rec.started.Add(p.Ended + logDelay)
 	}
 	selection.AddLogs(logsOf(s.plan.dir(), &rec.history), rec.started.Add(p.Began))

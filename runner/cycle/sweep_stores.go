@@ -53,7 +53,7 @@ func (c *chain) openStores(ctx context.Context) *stores {
 		workers: c.workerNodes(nil), hosts: c.rolesByHost(), closeStores: func() {},
 	}
 	app, isApplication := c.plan.Server.(describedApplication)
-	if !isApplication || c.faults.attached != nil || c.work.load.workload.BeginCued == nil {
+	if !isApplication || c.faults.attached != nil || c.work.load.workload.BeginCued == nil && !c.plan.runsSuite() {
 		return s
 	}
 	databases := c.dialed(app.AllSQLServers(c.nodes.configs()))
@@ -73,7 +73,7 @@ func (c *chain) openStores(ctx context.Context) *stores {
 	if c.providers.source != nil {
 		s.sources = append(s.sources, c.providers.source.Follow())
 	}
-	if c.requests.sqlite != nil && (len(s.sources) > 0 || c.usesSQLite(ctx)) {
+	if c.requests.sqlite != nil && (len(s.sources) > 0 || c.plan.runsSuite() || c.usesSQLite(ctx)) {
 		s.sources = append(s.sources, sqlitefeed.Open(c.requests.sqlite, c.plan.System.Roles, s.isExcepted))
 	}
 	if err == nil && len(s.sources) == 0 {
@@ -200,6 +200,8 @@ func (s *sweepStage) parse(raw feed.Change) (c sweep.Change, err error) {
 	s.hasChanged[role] = true
 	s.hasStored = s.hasStored || raw.Class == feed.Stored
 	c = sweep.Change{Key: -1, Transaction: cmp.Or(raw.Transaction, fmt.Sprint(s.taken)), IsOfWorker: s.isWorker(role)}
+	client := net.ParseIP(raw.Client)
+	c.IsOfTests = role == "" && len(s.hosts) > 0 && client != nil && !client.IsLoopback()
 	c.Table = s.plan.Redactor.Pattern(raw.Table)
 	c.Class = raw.Class
 	if raw.Old != nil {

@@ -53,7 +53,7 @@ func (r *windowRecorder) add(w history.FaultWindow) {
 // addRequests completes a window at the end of the cycle.
 func (r *windowRecorder) addRequests(id string, hits []history.RequestHit) {
 	r.rec.withHistory(func(h *history.History) {
-		if i := slices.IndexFunc(h.FaultWindows, func(w history.FaultWindow) bool { return w.ID == id }); i >= 0 {
+		if i := slices.IndexFunc(h.FaultWindows, func(w history.FaultWindow) bool { return w.ID == id }); i >= 0 && len(hits) > 0 {
 			h.FaultWindows[i].Requests = r.public(hits)
 		}
 	})

@@ -1,6 +1,7 @@
 package search
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -32,6 +33,11 @@ type Sweep struct {
 	order sweep.Order
 	// kills are the outcomes of the extra cycle. They are nil once that has begun.
 	kills []sweep.Outcome
+
+	// hasCalls is set if its subjects are the calls of tests. recording then has what the last cycle has learned about them.
+	hasCalls  bool
+	recording []byte
+	suite     *history.Suite
 
 	running int // It is the number of the cycle that has no record yet, or 0.
 	cycles  int
@@ -73,6 +79,22 @@ func (g *Generator) Sweep() *Sweep {
 	return w
 }
 
+// CallSweep returns the sweep of the calls of tests.
+func (g *Generator) CallSweep(repeatsTests bool) *Sweep {
+	w := g.Sweep()
+	w.hasCalls = true
+	w.kills = nil
+	w.isOver = false
+	w.order.RepeatsTests = repeatsTests
+	return w
+}
+
+// Recording returns what the next cycle of a sweep of calls gets from the earlier ones.
+func (w *Sweep) Recording() []byte { return w.recording }
+
+// Suite returns the last result of a sweep of calls. It is nil until its first cycle has ended.
+func (w *Sweep) Suite() *history.Suite { return w.suite }
+
 // Next returns the cycle with a number, given the remaining time of the search. Without a cluster of its own, the sweep first gets half
 // of the time. It goes on once the verdict has its tests, whenever the other cycles have caught up. A failed campaign has its verdict.
 func (w *Sweep) Next(number int, remaining time.Duration, hasOwnCluster bool) (_ Cycle, _ sweep.Order, ok bool) {
@@ -87,7 +109,7 @@ func (w *Sweep) Next(number int, remaining time.Duration, hasOwnCluster bool) (_
 			limit = remaining / sweepShare
 		}
 	}
-	hasCycles := w.Cycles == 0 || w.cycles < max(1, w.Cycles/cycleShare)
+	hasCycles := w.Cycles == 0 || w.hasCalls && w.Calls == OnlyCalls || w.cycles < max(1, w.Cycles/cycleShare)
 	if w.isOver || w.running > 0 || w.cycles > 0 && (!hasCycles || min(limit, remaining) < w.start+leastSweep) {
 		return Cycle{}, sweep.Order{}, false
 	}
@@ -110,16 +132,22 @@ func (w *Sweep) nextOfKills(limit time.Duration) (_ Cycle, _ sweep.Order, ok boo
 
 func (w *Sweep) cycleFor(limit time.Duration) Cycle {
 	options := schedule.Options{Workload: w.generalWorkload(), Burst: 1}
-	if w.FitsClients {
+	switch {
+	case w.hasCalls:
+		options.Workload = history.Calls
+	case w.FitsClients:
 		options.Clients = 1
 	}
-	return Cycle{Schedule: formatRound(nil) + " " + options.String(), Limit: min(limit, longestSweep)}
+	if !w.hasCalls {
+		limit = min(limit, longestSweep)
+	}
+	return Cycle{Schedule: formatRound(nil) + " " + options.String(), Limit: limit}
 }
 
 // Learn takes each record of the campaign, also a stored one, and reports whether it belongs to the sweep.
 func (w *Sweep) Learn(r metrics.Record) bool {
 	isOwn := r.Cycle == w.running
-	if r.Purpose != "" || !isOwn && r.Sweep == nil {
+	if r.Purpose != "" || !isOwn && (r.Sweep == nil && r.Suite == nil || w.hasCalls != (r.Suite != nil)) {
 		return false
 	}
 	w.hasFailed = w.hasFailed || r.Verdict == metrics.Fail && !metrics.HasOnlyKnownFailures(r)
@@ -130,7 +158,9 @@ func (w *Sweep) Learn(r metrics.Record) bool {
 			continue
 		}
 		own := sweep.Round{Operation: round.Operation(), Fault: round.Faults[0]}
-		w.order.Done = each.AppendNew(w.order.Done, own.ID())
+		if !w.hasCalls { // The recording knows better, and a resumed campaign has none.
+			w.order.Done = each.AppendNew(w.order.Done, own.ID())
+		}
 		isSuspect := func(s metrics.Symptom) bool {
 			return len(s.Suspects) == 1 && r.FaultWindows[s.Suspects[0]].ID == cycle.WindowID(r.Cycle, position)
 		}
@@ -147,6 +177,14 @@ func (w *Sweep) Learn(r metrics.Record) bool {
 		w.start = time.Duration((r.StagesMS["start"] + r.StagesMS["warmup"]) * float64(time.Millisecond))
 	}
 	hasAdvanced := len(w.order.Done) > earlier
+	if w.hasCalls && isOwn {
+		w.suite = cmp.Or(r.Suite, &history.Suite{})
+		hasAdvanced = r.Profile != nil && r.Profile.Recording != nil
+		if hasAdvanced {
+			w.recording = r.Profile.Recording
+			r.Profile.Recording = nil
+		}
+	}
 	w.isOver = w.isOver || r.Sweep != nil && r.Sweep.Left == 0 && !r.Interrupted || isOwn && !hasAdvanced
 	return true
 }

@@ -28,8 +28,8 @@ var failedTestLine = regexp.MustCompile(`(?m)` + strings.Join([]string{
 // assertionLine matches the lines that say what was wrong.
 var assertionLine = regexp.MustCompile(`(?m)^(?:E  +(.+)|\s*(\w*(?:Assertion|HTTP)\w*Error\b.+)|\s+(\S+_test\.go:\d+: .+)|\s*((?:Error: )?[Ee]xpect.+))$`)
 
-// unnamed stands for the tests of a command that has failed without naming any.
-const unnamed = ""
+// Unnamed stands for the tests of a command that has failed without naming any.
+const Unnamed = ""
 
 // Tests is the result of the commands of a suite.
 type Tests struct {
@@ -44,7 +44,7 @@ func (t *Tests) Add(run history.DriverRun) {
 	}
 	names := groupsOf(failedTestLine, run.Detail)
 	if len(names) == 0 {
-		names = []string{unnamed}
+		names = []string{Unnamed}
 	}
 	t.Failed = each.AppendNew(t.Failed, names...)
 	t.Output += run.Detail + "\n"
@@ -76,14 +76,14 @@ func (t *Tests) Describe(name string) history.FailedTest {
 	return test
 }
 
-// describeBroken says which tests fail without faults, or returns "".
-func describeBroken(t Tests) string {
+// DescribeBroken says which tests fail without faults, or returns "".
+func DescribeBroken(t Tests) string {
 	const most, longest = 8, 1000
 	switch {
 	case len(t.Failed) == 0:
 		return ""
-	case slices.Contains(t.Failed, unnamed):
-		return "the tests fail without faults too, so only statuses and rows were judged: " + clip.Line(t.Describe(unnamed).Assertion, longest)
+	case slices.Contains(t.Failed, Unnamed):
+		return "the tests fail without faults too, so only statuses and rows were judged: " + clip.Line(t.Describe(Unnamed).Assertion, longest)
 	}
 	names := t.Failed
 	if len(names) > most {

@@ -14,6 +14,10 @@ import (
 // examine compares a try with its baseline, with the late changes or without them. An attempt that has failed and left nothing is in order.
 func (s *stage) examine(ctx context.Context, t *try, hasLate bool) []rows.Difference {
 	switch {
+	case t.subject == nil: // Its cluster is gone.
+		return t.verdict.damage
+	case t.isRefused() && (!s.compares(t.subject) || len(s.writtenBy(t, hasLate)) == 0 || t.outage != nil):
+		return []rows.Difference{{How: refused}}
 	case !s.compares(t.subject), t.isFirst:
 		return nil
 	case t.race != nil:
@@ -22,6 +26,9 @@ func (s *stage) examine(ctx context.Context, t *try, hasLate bool) []rows.Differ
 		return nil
 	}
 	in := scope{t.step + 1, hasLate && t.step+1 == t.subject.Steps}
+	if len(t.allowed) > 1 {
+		return s.compare(ctx, t, s.nearestOrder(ctx, t, in), in)
+	}
 	return s.compare(ctx, t, t.subject, in)
 }
 
@@ -30,7 +37,7 @@ func (s *stage) compare(ctx context.Context, t *try, o *subject, in scope) []row
 	return rows.Judge(rows.Try{
 		Changes: s.ledger.within(t.run, scope{t.step + 1, in.hasLate}), Step: t.hitStep,
 		Usual: s.ledger.baseline(o, in), UntilHit: s.ledger.baseline(o, scope{min(t.hitStep+1, in.steps), in.hasLate}),
-		SawError: t.sawError, IsOwnRetry: isOwnRetry, HasGivenUp: t.sawError && (t.race != nil || !t.isAcknowledged()),
+		SawError: t.sawError, IsOwnRetry: isOwnRetry, WasDone: t.wasDone, HasGivenUp: t.sawError && (t.race != nil || !t.isAcknowledged()),
 		IsShown: func(table string) bool { return s.isShown(ctx, t.subject, table) },
 		Later:   s.movementsAfter(t.run), Following: func() [][]rows.Change { return s.ledger.changesAfter(t.run) },
 	})
@@ -147,24 +154,29 @@ func partsOf(differences []rows.Difference) (parts []history.Part) {
 	return parts
 }
 
-// duplicateOf returns nil unless all damage of an effect is a surplus at one route of a provider.
+// duplicateOf returns nil unless all damage of an effect is a surplus at one route of a provider. For a call, any of it may be.
 func (s *stage) duplicateOf(t *try, e history.Effect) *history.Repeat {
-	if e.Kind() != history.DoneTwice || t.race != nil || len(e.Damage) != 1 {
+	if t.race != nil || s.calls == nil && (e.Kind() != history.DoneTwice || len(e.Damage) != 1) {
 		return nil
 	}
-	route := e.Damage[0].Table
+	for _, place := range e.Damage {
+		if repeat := t.repeatAt(place.Table); repeat.Found > repeat.Usual {
+			return &repeat
+		}
+	}
+	return nil
+}
+
+func (t *try) repeatAt(route string) history.Repeat {
 	count := func(r *run) int {
 		return each.Count(r.changes, func(c rows.Change) bool {
 			return c.Table == route && c.Class == feed.Object && c.Action() == rows.Insert
 		})
 	}
-	if count(t.run) == 0 {
-		return nil
-	}
 	link, _, _ := strings.Cut(route, ": ")
 	_, provider, _ := strings.Cut(link, " → ")
-	return &history.Repeat{
-		Kind: history.RepeatedObject, Route: route, Provider: provider, Operation: e.Operation, Key: t.last().Key,
+	return history.Repeat{
+		Kind: history.RepeatedObject, Route: route, Provider: provider, Operation: t.plan.Operation, Key: t.last().Key,
 		Found: count(t.run), Usual: count(t.subject.runs[0]), First: t.began, Decided: t.ended,
 	}
 }

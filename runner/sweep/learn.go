@@ -186,13 +186,13 @@ func (s *stage) pointsOf(o *subject, since time.Duration) (points []point) {
 			isUsual := counts[q.Request] == len(o.runs) || o.isMixed() && counts[q.Request] == 2
 			if isUsual {
 				step := each.Count(r.stepsBegan, func(at time.Duration) bool { return at <= q.Sent })
-				points = append(points, point{Request: q, operation: o.Name, position: -step})
+				points = append(points, point{Request: q, Operation: o.Name, Position: -step})
 			}
 		}
 	}
-	slices.SortStableFunc(points, func(a, b point) int { return a.position - b.position })
+	slices.SortStableFunc(points, func(a, b point) int { return a.Position - b.Position })
 	for i := range points {
-		points[i].position = i
+		points[i].Position = i
 	}
 	return points
 }
@@ -227,14 +227,14 @@ func (s *stage) latePoints(subjects []*subject, known []point, since time.Durati
 		}
 		q.Nth = 1
 		counts[q.Request]++
-		p := point{Request: q, operation: fallback, isLate: true, position: len(points)}
+		p := point{Request: q, Operation: fallback, IsLate: true, Position: len(points)}
 		isListed := func(other point) bool { return other.Request.Request == q.Request }
 		for _, key := range q.Keys {
 			if name, isKnown := byKey[key]; isKnown {
-				p.operation = name
+				p.Operation = name
 			}
 		}
-		s.subjectOf(p.operation).isUnseen = s.subjectOf(p.operation).isUnseen || q.IsUnseen
+		s.subjectOf(p.Operation).isUnseen = s.subjectOf(p.Operation).isUnseen || q.IsUnseen
 		// A request that has come only once may be that of a slow timer.
 		if counts[q.Request] == 2 && !slices.ContainsFunc(known, isListed) {
 			points = append(points, p)

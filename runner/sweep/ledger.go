@@ -24,6 +24,8 @@ type ledger struct {
 	byKey  map[int]*run
 	byID   map[string][]insertion
 	latest *run
+	// hasCalls is set if the runs are calls. One route may make a kind of change at once, and another one late.
+	hasCalls bool
 	// warmUp stands for the operations before the stage.
 	warmUp *run
 	// namesRun has the kinds that have named a run after its step.
@@ -262,11 +264,11 @@ func (l *ledger) giveLate(r *run, s sighting, limit time.Duration) {
 	if !isOverdue {
 		r.workTime = s.at - r.ended
 	}
-	if r.isReference {
+	if r.isReference && !l.hasCalls {
 		l.isLate[kind] = true
 		l.isBackground[kind] = l.isBackground[kind] || s.during == nil // Its worker has been too slow for the idle window.
 	}
-	if r.isReference && isOverdue {
+	if r.isReference && isOverdue && !l.hasCalls {
 		l.isSlow[kind] = true
 	}
 }

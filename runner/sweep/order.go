@@ -27,6 +27,8 @@ type Order struct {
 	ProvesEach []string `json:"proves_each,omitempty"`
 	// IsExtra marks a sweep beside the main one. It begins with the rounds that the other would reach last.
 	IsExtra bool `json:"extra,omitempty"`
+	// RepeatsTests asks whether tests pass a second time on the same data, which other cycles would need.
+	RepeatsTests bool `json:"repeats_tests,omitempty"`
 }
 
 // Role names the nodes that do the job of a role.
@@ -85,6 +87,9 @@ const (
 	postponed            // they would mostly repeat a failure
 )
 
+// sdkAttempts outlasts the retries that the SDKs of providers make by themselves during a call.
+const sdkAttempts = 3
+
 // mostEqual is how many equal requests of one operation come before its other requests.
 const mostEqual = 3
 
@@ -103,23 +108,35 @@ type plan struct {
 	hold     *race.Request
 	// confirmations counts the earlier repeats that have had its damage.
 	confirmations int
+
+	// The other fields matter only for calls. An attempt under a plan that is alone gets a retry, and never the next plan.
+	at                                            point
+	mayLeaveNoTrace, isAlone, mustHold, isOfTrial bool
+	misses                                        int
 }
 
 // point is a request that each run of an operation causes, or that workers send.
 type point struct {
 	Request
-	operation string
-	isLate    bool
-	position  int // It counts the points of its operation.
+	Operation string
+	IsLate    bool
+	Position  int // It counts the points of its operation.
+
+	// Context is set for a call, and tells its variants apart. IsFirst is set if no change comes before the request.
+	Context string
+	IsFirst bool
 }
 
 func (p point) String() string {
+	if p.Name == raceName {
+		return "a race of " + p.Operation
+	}
 	text := fmt.Sprintf("%s → %s: %s", p.From, p.To, p.Name)
 	if p.Nth > 1 {
 		text += fmt.Sprintf(" (number %d)", p.Nth)
 	}
-	if p.operation != schedule.AnyOperation {
-		text += " in " + p.operation
+	if p.Operation != schedule.AnyOperation {
+		text += " in " + p.Operation
 	}
 	return "a fault at " + text
 }
@@ -171,7 +188,7 @@ func endsAt(p point, outcome Outcome) []choice {
 		return nil
 	case outcome.Fault.Name == "stop":
 		return []choice{{Outcome: outcome, tier: otherVariants}}
-	case p.isLate && !p.IsOfWorker:
+	case p.IsLate && !p.IsOfWorker:
 		return []choice{{Outcome: outcome, tier: kills, variant: map[string]any{"when": "before"}}, {Outcome: outcome, tier: kills}}
 	}
 	return []choice{{Outcome: outcome, tier: kills}}
@@ -219,6 +236,9 @@ func (o *Order) plansAt(p point, patience time.Duration) (plans []*plan) {
 		if !EndsCaller(f) {
 			f = withParams(f, map[string]any{"for": max(faultTime, patience)})
 		}
+		if p.Context != "" && c.Target == fault.OnHTTPRequest && !p.IsOfWorker { // A worker would use up the attempts of its job.
+			f = withParams(f, map[string]any{"count": sdkAttempts})
+		}
 		target := fmt.Sprintf("%s%s → %s: %s: %s", profile.RequestPrefix, p.From, p.To, p.Name, c.Name)
 		f = withParams(f, c.variant)
 		for _, value := range c.variant {
@@ -229,8 +249,9 @@ func (o *Order) plansAt(p point, patience time.Duration) (plans []*plan) {
 			need = p.String()
 		}
 		plans = append(plans, &plan{
-			Round: Round{Operation: p.operation, Fault: f, Position: -1}, target: target, need: need, isLate: p.isLate,
-			rank: [...]int{c.tier, countIf(p.isLate), countIf(p.Nth > mostEqual), p.position, i},
+			Round: Round{Operation: p.Operation, Fault: f, Position: -1}, target: target, need: need, isLate: p.IsLate,
+			at: p, mayLeaveNoTrace: p.IsFirst && (!p.isChange() || c.Target == fault.OnFallibleRequest) && !EndsCaller(f),
+			rank: [...]int{c.tier, countIf(p.IsLate), countIf(p.Nth > mostEqual), p.Position, i},
 		})
 	}
 	return plans

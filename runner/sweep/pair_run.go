@@ -115,7 +115,7 @@ func (s *stage) warmUpPair(ctx context.Context, p *pair) bool {
 // warmUpRacer replaces a user whom an earlier run of the pair has blocked: of two customers with the last item in their baskets, one is
 // rightly refused for good.
 func (s *stage) warmUpRacer(ctx context.Context, o *subject) bool {
-	if s.isWarm[warmth{s.user, o.Name}] {
+	if s.hasRun(o) {
 		return true
 	}
 	s.prepare(ctx, o)

@@ -33,12 +33,15 @@ func (s *stage) undisturbed(ctx context.Context, o *subject) *run {
 
 // warmUp reports whether the present user has run an operation, and sends it if not.
 func (s *stage) warmUp(ctx context.Context, o *subject) bool {
-	return s.isWarm[warmth{s.user, o.Name}] || !s.compares(o) || s.awaitService(ctx, o)
+	return s.hasRun(o) || !s.compares(o) || s.awaitService(ctx, o)
 }
 
 // restore sends undisturbed operations after a try. They take up what it has left, for which the next try would get the blame. A user
 // who is no longer served, or whose operations differ, is replaced.
 func (s *stage) restore(ctx context.Context, t *try) {
+	if s.calls != nil {
+		return
+	}
 	o := t.subject
 	isBlocked := t.retries > 0 && !t.isAcknowledged() && (!t.isDeclined() || len(t.first.written) > 0)
 	if !isBlocked {
@@ -177,5 +180,7 @@ func (s *stage) reportCrash(ctx context.Context, t *try) (goesOn bool) {
 		slices.SortStableFunc(s.queue, func(a, b *plan) int { return countIf(a.isLate) - countIf(b.isLate) })
 	}
 	s.ExcuseUser(t.user)
-	return s.Report(ctx, t.problem())
+	p := t.problem()
+	p.IsCrash = true
+	return s.submit(ctx, t, p)
 }

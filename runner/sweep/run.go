@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/internal/stdlib/each"
 	"chaosctl/internal/stdlib/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
@@ -31,6 +32,8 @@ type run struct {
 	isFirst     bool
 	isReference bool
 	racers      [2]history.Racer
+
+	evidence // It is empty unless the run is one of a call.
 }
 
 func (r *run) last() history.Operation { return r.attempts[len(r.attempts)-1] }
@@ -63,6 +66,7 @@ func (r *run) isDeclined() bool {
 // subject is an operation, or one serial order of a pair.
 type subject struct {
 	application.Operation
+	*recorded // It is nil unless the subject is a call in a recording.
 	// choices seeds its small random numbers, so that each run orders the same product. With 0, each run draws its own.
 	choices uint64
 	// needsOthers is set if it works on the data of other operations, as a shipment needs an order.
@@ -116,7 +120,7 @@ func (o *subject) changes(table string) bool {
 func (l *ledger) within(r *run, in scope) (changes []rows.Change) {
 	for _, c := range r.changes {
 		kind := c.Kind()
-		c.IsLate = c.IsLate || l.isLate[kind]
+		c.IsLate = c.IsLate || l.isLate[kind] && !l.hasCalls
 		isChance := l.isSlow[kind] || c.IsIndirect && l.isUndivided[kind]
 		if !isChance && (c.IsLate && in.hasLate || !c.IsLate && c.Step < in.steps) {
 			changes = append(changes, c)
@@ -155,6 +159,10 @@ func (l *ledger) baseline(o *subject, in scope) *rows.Baseline {
 	for i, r := range o.runs {
 		runs[i] = l.within(r, in)
 	}
+	if o.recorded != nil && len(runs) > 0 && len(o.IDs) > 0 {
+		renumbered := each.Map(runs[0], func(c rows.Change) rows.Change { return c.Renumbered(o.IDs) })
+		masks = append(masks, rows.Learn([][]rows.Change{runs[0], renumbered}))
+	}
 	if o.baselines == nil {
 		o.baselines = map[scope]cachedBaseline{}
 	}
@@ -168,18 +176,24 @@ type warmth struct {
 	operation string
 }
 
+// hasRun reports whether the present user has run an operation. The same call in the recording has had the same past.
+func (s *stage) hasRun(o *subject) bool { return s.calls != nil || s.isWarm[warmth{s.user, o.Name}] }
+
 // newRun takes the changes so far, which are not its own.
 func (s *stage) newRun(ctx context.Context, of ...*subject) *run {
 	s.collect(ctx, nil)
 	s.runs++
 	s.ledger.latest = &run{subjects: of, began: s.Elapsed(), ended: s.Elapsed()}
+	if s.calls != nil {
+		s.calls.adopt(s.ledger.latest)
+	}
 	return s.ledger.latest
 }
 
 // send runs an operation as the present user. The function, which may be nil, is called after each step.
 func (s *stage) send(ctx context.Context, o *subject, afterStep func(*run)) *run {
 	r := s.newRun(ctx, o)
-	r.isFirst = !s.isWarm[warmth{s.user, o.Name}]
+	r.isFirst = !s.hasRun(o)
 	s.attempt(ctx, r, afterStep, func(ctx context.Context) history.Operation {
 		return s.Send(ctx, s.user, o.Name, s.cueOf(r, o))
 	})
@@ -252,13 +266,17 @@ func (s *stage) collect(ctx context.Context, during *run) {
 	now := s.Elapsed()
 	for i, c := range changes {
 		all[i] = sighting{Change: c, during: during, at: now}
+		s.hasSeenWorker = s.hasSeenWorker || c.IsOfWorker
 		if during != nil {
 			all[i].Step = during.step
 		}
 	}
-	if s.isLearning {
+	switch {
+	case s.calls != nil:
+		s.calls.attribute(all)
+	case s.isLearning:
 		s.learned = append(s.learned, all)
-		return
+	default:
+		s.ledger.add(all, s.Limit, false)
 	}
-	s.ledger.add(all, s.Limit, false)
 }

@@ -119,6 +119,8 @@ type Change struct {
 	Transaction string
 	// IsOfWorker is set if a node that serves no clients has made it.
 	IsOfWorker bool
+	// IsOfTests is set if no node has made it, but a fixture of the tests.
+	IsOfTests bool
 	// ShowsReads is set if TakeSources has the reads of its table.
 	ShowsReads bool
 }
@@ -172,6 +174,7 @@ type Problem struct {
 	Began, Ended time.Duration
 	Operations   []history.Operation
 
+	IsCrash bool
 	// Effect is nil if the rows show no damage.
 	Effect *history.Effect
 	// Duplicate is set if the only damage is a second object at a provider. It has a signature of its own.
@@ -180,6 +183,9 @@ type Problem struct {
 	Broken map[string]Evaluation
 	// Race is set if the try was one.
 	Race *history.Race
+	// Call is set if the try was one of a call, and Test if only a test has noticed it.
+	Call *history.CallTry
+	Test *history.FailedTest
 }
 
 // Result is the outcome of a stage, apart from its problems.

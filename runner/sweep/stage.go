@@ -29,6 +29,7 @@ type stage struct {
 	Config
 	order  *Order // It is nil if a schedule names the rounds.
 	random *rand.Rand
+	calls  *calls // It is nil unless the subjects are the calls of tests.
 
 	ledger   *ledger
 	subjects map[string]*subject
@@ -62,6 +63,7 @@ type stage struct {
 	// named has the invariants that damage with a signature has broken.
 	named                 map[metrics.Signature][]string
 	hasSuspect, hasDamage bool
+	hasSeenWorker         bool
 	// bracketed has the kinds of partial work around whose retry the invariants have been evaluated.
 	bracketed map[string]bool
 
@@ -94,7 +96,7 @@ func Search(ctx context.Context, service Service, c Config, order *Order) (Resul
 // planSlowWorkers adds the changes of workers that had not polled yet during the learning. It looks once in each idle window, and before
 // the stage would end.
 func (s *stage) planSlowWorkers() {
-	if s.order == nil || !s.HasWorkers || s.Elapsed() < s.plannedAt+idleWindow && len(s.queue)+len(s.unjudged) > 0 {
+	if s.order == nil || s.calls != nil || !s.HasWorkers || s.Elapsed() < s.plannedAt+idleWindow && len(s.queue)+len(s.unjudged) > 0 {
 		return
 	}
 	s.plannedAt = s.Elapsed()
@@ -157,7 +159,9 @@ func (s *stage) run(ctx context.Context) (Result, error) {
 		s.planSlowWorkers()
 		switch {
 		case !s.goesOn(ctx):
-		case s.mayBeginTry() && !s.delaysKill(ctx, s.queue[0]):
+		case s.calls != nil && s.calls.mayGoOn():
+			s.calls.step(ctx)
+		case s.calls == nil && s.mayBeginTry() && !s.delaysKill(ctx, s.queue[0]):
 			next := s.queue[0]
 			s.queue = s.queue[1:]
 			s.keepPace(ctx)
@@ -178,6 +182,9 @@ func (s *stage) goesOn(ctx context.Context) bool {
 
 // mayBeginTry lets a repeat begin after the end of the time too, because its damage would otherwise stay unproven.
 func (s *stage) mayBeginTry() bool {
+	if s.calls != nil {
+		return s.calls.mayGoOn()
+	}
 	return len(s.queue) > 0 && (s.queue[0].original != nil || s.Elapsed() < s.Until && s.runs < MaxRuns)
 }
 
@@ -194,6 +201,11 @@ func (s *stage) idle(ctx context.Context, limit time.Duration, isOver func() boo
 // quietTime outlasts the usual delay of late work.
 func (s *stage) quietTime() time.Duration {
 	var lag time.Duration
+	if s.calls != nil {
+		for _, v := range s.calls.Variants {
+			lag = max(lag, v.Waited/2)
+		}
+	}
 	for _, o := range s.subjects {
 		lag = max(lag, o.workTime())
 	}
@@ -213,7 +225,7 @@ func (s *stage) finish(ctx context.Context) (Result, error) {
 		s.Waive(brokenNames(s.Evaluate(ctx, 0, s.Elapsed())), nil)
 	}
 	for _, o := range s.subjects {
-		if len(o.runs) > 0 && !o.isMixed() && s.ComparesRows {
+		if len(o.runs) > 0 && !o.isMixed() && s.ComparesRows && s.calls == nil {
 			for _, table := range s.ledger.baseline(o, scope{o.Steps, true}).VaryingTables() {
 				s.leaveOut(history.LeftOut{Place: history.Place{Table: table}, Operation: o.Name})
 			}
@@ -221,6 +233,9 @@ func (s *stage) finish(ctx context.Context) (Result, error) {
 	}
 	s.estimateRest()
 	s.result.Left = each.Count(s.queue, func(p *plan) bool { return p.original == nil })
+	if s.calls != nil {
+		s.calls.finishCalls()
+	}
 	return s.result, s.err
 }
 

@@ -40,11 +40,12 @@ type try struct {
 	// broken has the invariants that its first attempt has broken. They are only evaluated for a proof.
 	broken map[string]Evaluation
 
-	// race is nil unless a request was held. allowed then has the serial orders that may explain it.
+	// race is nil unless a request was held. allowed then has the serial orders that may explain it, and otherwise the other calls.
 	race          *history.Race
 	allowed       []*subject
 	isSameRequest bool
 
+	callTry
 	verdict verdict
 }
 
@@ -78,6 +79,9 @@ func (s *stage) try(ctx context.Context, p *plan) {
 	s.clearLast()
 	before := s.evaluateIf(ctx, s.isProof(p) && s.compares(o))
 	tries, hasHit := s.disturb(ctx, p, o)
+	if s.calls != nil && !hasHit && len(tries) > 0 && s.calls.missesByChance(ctx, tries[0]) {
+		return
+	}
 	// A request is no part of each run if an acknowledged one lacks it, unless its worker is too slow for the fault.
 	isNeedless := len(tries) > 0 && tries[len(tries)-1].isAcknowledged() && (!p.isLate || len(s.ledger.isSlow) == 0)
 	if hasHit || isNeedless {
@@ -140,6 +144,10 @@ func (s *stage) disturb(ctx context.Context, p *plan, o *subject) (tries []*try,
 		if EndsCaller(p.Fault) && t.sawError && !t.isDeclined() { // The client may learn of the kill before its fault has the evidence.
 			wait.For(ctx, active.Healed())
 		}
+		if s.calls != nil {
+			s.calls.awaitHit(ctx, t, active)
+			break
+		}
 		isSure := s.order != nil && !o.isMixed()
 		if isSure && !p.isLate && !active.HasHit() {
 			break
@@ -162,6 +170,7 @@ func (s *stage) disturb(ctx context.Context, p *plan, o *subject) (tries []*try,
 // begin lets some tries age.
 func (s *stage) begin(tries ...*try) {
 	s.result.Tried = each.AppendNew(s.result.Tried, tries[0].plan.target)
+	tries[0].run.try = tries[0]
 	s.tries = append(s.tries, tries...)
 	s.unjudged = append(s.unjudged, tries...)
 }
@@ -188,6 +197,10 @@ func (s *stage) clearLast() {
 
 // retryIfNeeded repeats a failed step as a user would, unless it has done all its work.
 func (s *stage) retryIfNeeded(ctx context.Context, t *try) {
+	if s.calls != nil {
+		s.calls.retryCall(ctx, t)
+		return
+	}
 	o := t.subject
 	isDescribed := o.Retries > 0 && t.last().Outcome == history.Unknown && !t.last().Mismatch
 	if !s.compares(o) {
@@ -217,6 +230,7 @@ func (s *stage) follow(ctx context.Context, t *try) {
 	s.awaitAnonymousWork(ctx, o, t.run, t.plan.isLate || t.retries > 0 || s.order == nil)
 	differences := s.examine(ctx, t, false)
 	isSuspect := s.fails(differences)
+	t.differs = len(differences) > 0
 	if s.reportBrokenAtOnce(ctx, t) {
 		return
 	}
@@ -242,6 +256,10 @@ func (s *stage) askInvariants(ctx context.Context, t *try, isSuspect bool) {
 
 // awaitWorkers lets the workers finish the earlier runs, so that a fault at one of their requests hits the job of its own try.
 func (s *stage) awaitWorkers(ctx context.Context) {
+	if s.calls != nil {
+		s.calls.awaitEarlierWork(ctx)
+		return
+	}
 	r := s.ledger.latest
 	if o := s.subjects[r.last().ID]; o != nil && r.isAcknowledged() && s.compares(o) && o.hasLateWork() {
 		in := scope{o.Steps, true}

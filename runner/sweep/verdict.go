@@ -110,6 +110,7 @@ func (s *stage) judge(ctx context.Context, t *try) {
 	t.verdict.damage = s.failing(differences)
 	s.result.Database.Compared += countIf(s.compares(t.subject) && len(t.subject.runs[0].changes) > 0)
 	switch {
+	case s.calls != nil && s.calls.isPremature(t):
 	case original != nil && !s.confirms(ctx, t, original):
 		for _, d := range original.verdict.damage {
 			s.refutations[d.Place]++
@@ -134,7 +135,7 @@ func (s *stage) judge(ctx context.Context, t *try) {
 // retryLate sends a step again that had looked complete after its error, or whose first retry has failed. It reports whether the try
 // needs more time, because the workers may have new work.
 func (s *stage) retryLate(ctx context.Context, t *try) bool {
-	if t.race != nil || t.isAcknowledged() || t.retries > 1 {
+	if t.race != nil || t.isAcknowledged() || t.retries > 1 || s.calls != nil && s.calls.present != t.call {
 		return false
 	}
 	if t.retries == 0 {
@@ -244,6 +245,13 @@ func (s *stage) report(ctx context.Context, t *try, differences []rows.Differenc
 	s.conclude(ctx, t, p)
 }
 
+func (s *stage) submit(ctx context.Context, t *try, p Problem) (goesOn bool) {
+	if s.calls != nil {
+		s.calls.callEvidence(t, &p)
+	}
+	return s.Report(ctx, p)
+}
+
 func (s *stage) conclude(ctx context.Context, t *try, p Problem) {
 	if original := t.plan.original; original != nil {
 		k := original.verdict.kind
@@ -251,7 +259,7 @@ func (s *stage) conclude(ctx context.Context, t *try, p Problem) {
 		k.guilty = append(k.guilty, t.plan.Aim())
 		original.verdict.repeats = mostRepeats
 	}
-	if s.Report(ctx, p) {
+	if s.submit(ctx, t, p) {
 		s.hasDamage = true
 		s.Clear(t.window, true)
 		return
@@ -296,7 +304,7 @@ func (s *stage) listUnproven(ctx context.Context) {
 	for _, t := range s.tries {
 		v := t.verdict
 		awaitsRepeat := v.kind != nil && (v.repeats < mostRepeats || slices.Contains(v.kind.proving, t))
-		if !slices.Contains(s.unjudged, t) && (len(v.damage) == 0 || !awaitsRepeat) {
+		if !slices.Contains(s.unjudged, t) && (len(v.damage) == 0 || !awaitsRepeat || s.calls != nil) { // The next cluster repeats a call.
 			continue
 		}
 		differences := s.examine(ctx, t, true)

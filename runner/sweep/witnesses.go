@@ -32,6 +32,9 @@ func (s *stage) awaitsWitnesses(ctx context.Context, t *try, differences []rows.
 			s.Suspect(s.effectOf(t, differences))
 		}
 		k.isWitnessed = true
+		if s.calls != nil { // Its witness has come before it.
+			return false
+		}
 		v.witnesses = map[*subject][]*run{}
 		for _, o := range s.worthWitnesses(ctx, t) {
 			v.witnesses[o] = s.sendWitnesses(ctx, o)

@@ -145,7 +145,7 @@ func (b *Baseline) findMasks(runs [][]Change) {
 	for _, c := range runs[0] {
 		for name, cell := range c.New {
 			// SQLite gives the number of a deleted row to the next one, so an id can look like a constant.
-			if c.Action() == Insert && cell.hasAmount && cell.raw == c.NewID && slices.Contains(c.key, name) {
+			if c.Action() == Insert && cell.hasAmount && cell.raw == c.NewID && slices.Contains(c.KeyColumns, name) {
 				b.isMasked[site{column{c.Table, name}, Insert}] = true
 				b.isID[column{c.Table, name}] = true
 			}

@@ -36,7 +36,7 @@ type Change struct {
 	// IsIndirect is set if only its transaction ties a late change to its run.
 	IsIndirect bool
 
-	key []string
+	KeyColumns []string
 }
 
 // Identify sets the IDs from the columns of the primary key. A table without one has only its values to tell its rows apart.
@@ -48,7 +48,7 @@ func (c *Change) Identify(key []string) {
 		}
 		return strings.Join(each.Map(columns, func(name string) string { return row[name].raw }), "\x00")
 	}
-	c.key = key
+	c.KeyColumns = key
 	c.OldID, c.NewID = idOf(c.Old), idOf(c.New)
 	switch c.Action() {
 	case Insert:
@@ -74,7 +74,7 @@ func (c Change) Action() Action {
 type Kind struct {
 	Table   string
 	Action  Action
-	columns string
+	Columns string
 }
 
 // Kind returns the kind of the change.

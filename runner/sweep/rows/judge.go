@@ -32,6 +32,8 @@ type Try struct {
 
 	// SawError is set if the client got an error. IsOwnRetry is set if it then tried again, although its description does not.
 	SawError, IsOwnRetry bool
+	// WasDone is set if that retry has followed an attempt which had done all its work before the error.
+	WasDone bool
 	// HasGivenUp is set if its last attempt has failed too.
 	HasGivenUp bool
 
@@ -136,7 +138,12 @@ func (j judge) hasCanceled() bool {
 
 // isNoDifference reports whether a correct application may have a difference even if each one is to fail.
 func (j judge) isNoDifference(d Difference, all []Difference) bool {
-	return j.countsWrites(d) || j.isCorrected(d) || j.hasCaughtUp(d) || isUpsert(d, all)
+	return j.countsWrites(d) || j.isCorrected(d) || j.hasCaughtUp(d) || isUpsert(d, all) || j.isOfRetry(d)
+}
+
+// isOfRetry reports whether only a needless retry has caused a difference. That does not excuse a second charge, or a job that is lost.
+func (j judge) isOfRetry(d Difference) bool {
+	return j.WasDone && j.Usual.classes[d.Table] != feed.Object && (d.How != Lacks || !j.Usual.isOfWorker[d.Table])
 }
 
 // countsWrites reports whether a number is a version, which grows by one with other changes, or counts the attempts of a worker.

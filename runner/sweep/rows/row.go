@@ -46,6 +46,9 @@ type Cell struct {
 // Value returns the text of the cell.
 func (c Cell) Value() string { return c.raw }
 
+// IsTime reports whether the value is a time or a date.
+func (c Cell) IsTime() bool { return c.isTime }
+
 // Parse reads a row from a JSON object that was stored at some time. It also returns the number of the newest key in it, or -1.
 func Parse(object []byte, keys opkey.Finder, stored time.Time) (_ Row, newestKey int, _ error) {
 	p := parser{row: Row{}, keys: keys, stored: stored, newestKey: -1}

@@ -1,0 +1,278 @@
+package sweep
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"chaosctl/cluster/sqlstate"
+	"chaosctl/internal/stdlib/each"
+	"chaosctl/runner/sweep/rows"
+)
+
+// mostCandidates bounds the variants that one change sends into a slow run.
+const mostCandidates = 3
+
+var (
+	isNumber = regexp.MustCompile(`^-?[\d.]+$`)
+	// longWord matches what may be a key inside a longer text.
+	longWord = regexp.MustCompile(`[\w-]{8,}`)
+	plural   = regexp.MustCompile(`(?:ies|y|e?s|e)$`)
+)
+
+// evidence is what ties changes to the run of a call.
+//
+// A test has no keys of ours, and its later calls work on the rows of earlier ones. Suppose that POST /users has created user 17, and that
+// DELETE /users/17 removes that row just after its response. Both calls name the row. So the stage watches what follows the first call
+// of each variant, and a late change joins only a run whose variant makes such changes: the one that shares the most names with it.
+type evidence struct {
+	call  *call
+	index int
+	try   *try
+	// names has the values that the call has sent, and the rows that it has created. A number has its noun, as in "user 17".
+	names  map[string]bool
+	values []string
+	// created has those rows alone, and ids the stored numbers that are ids of its pass.
+	created, ids []string
+
+	trace, lateTrace []Request
+}
+
+// adopt makes a new run one of the present call.
+func (s *calls) adopt(r *run) {
+	r.evidence = evidence{call: s.present, index: s.runs, names: map[string]bool{}}
+	for _, f := range s.present.Fields {
+		for _, name := range namesOf(f.Name, f.Value) {
+			r.names[name] = true
+		}
+		if !isNumber.MatchString(f.Value) && !slices.Contains([]string{"", "true", "false"}, f.Value) {
+			r.values = each.AppendNew(r.values, f.Value)
+		}
+	}
+	slices.SortFunc(r.values, func(a, b string) int { return len(b) - len(a) })
+	s.register(r.index, r)
+	isOld := func(old *run) bool { return old.ended < r.began-2*s.Limit && !s.isOpen(old) }
+	s.recent = append(slices.DeleteFunc(s.recent, isOld), r)
+}
+
+func (s *calls) isOpen(r *run) bool { return r.try != nil && !r.try.verdict.isJudged }
+
+// namesOf returns no name for a number in a field that is no id, because amounts repeat.
+func namesOf(field, value string) []string {
+	noun, isID := strings.CutSuffix(strings.TrimSuffix(sqlstate.SnakeCase(field), "s"), "_id")
+	switch {
+	case !isNumber.MatchString(value) && value != "" && value != "true" && value != "false":
+		return append(longWord.FindAllString(value, -1), value)
+	case isID || noun == "id":
+		return []string{plural.ReplaceAllString(noun[strings.LastIndexAny(noun, "._")+1:], "") + " " + value}
+	}
+	return nil
+}
+
+// rowName is the name under which other rows and paths refer to a row.
+func rowName(c rows.Change) string {
+	names := namesOf(c.Table+"_id", c.OldID)
+	if len(names) == 0 {
+		return ""
+	}
+	return names[len(names)-1]
+}
+
+func namesIn(c rows.Change) (names []string) {
+	if c.Action() != rows.Insert {
+		names = append(names, rowName(c), "id "+c.OldID)
+	}
+	row := c.New
+	if row == nil {
+		row = c.Old
+	}
+	for column, cell := range row {
+		if !cell.IsTime() && column != "id" {
+			names = append(names, namesOf(column, cell.Value())...)
+		}
+	}
+	return each.Unique(names)
+}
+
+func (r *run) shares(names []string) int {
+	return each.Count(names, func(name string) bool { return r.names[name] })
+}
+
+// attribute gives the changes of one reading to their calls. One that names none has the names of its transaction.
+func (s *calls) attribute(all []sighting) {
+	names := each.Map(all, func(c sighting) []string { return namesIn(c.Change.Change) })
+	inTransaction := map[string][]string{}
+	for i, c := range all {
+		if len(inTransaction[c.Transaction]) < mostWitnesses*mostWitnesses {
+			inTransaction[c.Transaction] = append(inTransaction[c.Transaction], names[i]...)
+		}
+	}
+	for i, c := range all {
+		s.ledger.lastSeen[c.Kind()] = c.at
+		s.ledger.showsReads[c.Table] = c.ShowsReads
+		var owner *run
+		if !c.IsOfTests {
+			if !slices.ContainsFunc(s.recent, func(r *run) bool { return r.shares(names[i]) > 0 }) {
+				names[i] = each.Unique(inTransaction[c.Transaction])
+			}
+			s.pass.lastChange = c.at
+			owner = s.give(c, names[i])
+		}
+		for _, t := range s.unjudged {
+			isItsRow := c.Action() != rows.Insert && (c.OldID == "" || t.names[rowName(c.Change.Change)])
+			t.isOvertaken = t.isOvertaken || isItsRow && (owner == nil || owner.call != t.call)
+		}
+	}
+}
+
+// best returns the run that shares the most names with a change, or nil. Of equal ones, it takes the newest.
+func (s *calls) best(names []string, mayOwn func(*run) bool) (owner *run) {
+	most := 1
+	for _, r := range s.recent {
+		if shared := r.shares(names); shared >= most && mayOwn(r) {
+			if owner != nil && owner.try != nil && shared == most && owner.call != r.call {
+				owner.try.isOvertaken = true
+			}
+			owner, most = r, shared
+		}
+	}
+	return owner
+}
+
+// give returns the owner of a change, or nil.
+func (s *calls) give(c sighting, names []string) *run {
+	kind := c.Kind()
+	makesIt := func(r *run) bool { return r.call.variant != nil && r.call.variant.Late[kind] }
+	step := c.during
+	if step != nil && !c.IsOfWorker && (!s.IsLate[kind] || !step.call.IsRead && (step.shares(names) > 0 || step.usually(kind) > 0)) {
+		// A node that serves may also finish or repair an earlier call meanwhile.
+		older := s.best(names, func(r *run) bool {
+			lacksIt := r.count(kind) < max(1, r.usually(kind))
+			return r.call != step.call && lacksIt && (makesIt(r) || s.isOpen(r) && (r.usually(kind) > 0 || step.usually(kind) == 0))
+		})
+		if older != nil && older.shares(names) > step.shares(names) {
+			return s.giveTo(older, c, names, true)
+		}
+		return s.giveTo(step, c, names, false)
+	}
+	watched := cmp.Or(s.watched, step)
+	owner := s.best(names, makesIt)
+	if owner == nil && watched != nil && makesIt(watched) {
+		owner = watched
+	}
+	owner = cmp.Or(owner, s.best(names, s.isOpen))
+	mayTeach := watched != nil && watched.call.isUndisturbed && !watched.call.IsRead && !s.pass.isLoud
+	if owner == nil && mayTeach && (!c.IsOfWorker || watched.shares(names) > 0 || s.pass.isSlow) {
+		owner = watched
+		s.learnLateKind(watched, kind)
+	}
+	if owner == nil {
+		s.noteUnowned(c, names)
+		return nil
+	}
+	return s.giveTo(owner, c, names, true)
+}
+
+func (r *run) count(kind rows.Kind) int {
+	return each.Count(r.changes, func(c rows.Change) bool { return c.Kind() == kind })
+}
+
+// usually returns how many changes of a kind the first reference of a call has.
+func (r *run) usually(kind rows.Kind) int {
+	if runs := r.call.subject.runs; len(runs) > 0 {
+		return runs[0].count(kind)
+	}
+	return 0
+}
+
+func (s *calls) giveTo(r *run, c sighting, names []string, isLate bool) *run {
+	own := &c.Change.Change
+	*own = own.Marked(r.values)
+	own.IsIndirect = r.shares(names) == 0
+	own.IsLate = r.call.variant.Late[c.Kind()]
+	switch name := rowName(*own); own.Action() {
+	case rows.Insert:
+		r.names[name] = true
+		r.names["id "+own.NewID] = true
+		r.created = append(r.created, name)
+		s.pass.isID[own.NewID] = true
+	case rows.Delete:
+		if slices.Contains(r.created, name) { // Another call may use the name of a queue or a lock again.
+			delete(r.names, name)
+		}
+	case rows.Update:
+	}
+	r.ids = each.AppendNew(r.ids, each.Filter(own.Numbers(), func(number string) bool { return s.pass.isID[number] })...)
+	if isLate {
+		s.ledger.giveLate(r, c, s.Limit)
+	} else {
+		s.ledger.give(r, c)
+	}
+	return r
+}
+
+// learnLateKind drops the references that have got such a change by chance, and those that have missed it.
+func (s *calls) learnLateKind(of *run, kind rows.Kind) {
+	v := of.call.variant
+	if v.Late == nil {
+		v.Late = map[rows.Kind]bool{}
+	}
+	v.Late[kind] = true
+	s.IsLate[kind] = true
+	for _, r := range s.recent {
+		for i, c := range r.changes {
+			r.changes[i].IsLate = c.IsLate || r.call.variant == v && c.Kind() == kind
+		}
+	}
+	if !s.pass.isSlow {
+		return
+	}
+	for _, o := range s.subjects {
+		o.baselines = nil
+		o.runs = slices.DeleteFunc(o.runs, func(r *run) bool {
+			isByChance := slices.ContainsFunc(r.changes, func(c rows.Change) bool { return c.Kind() == kind && c.IsIndirect && !c.IsLate })
+			return isByChance || s.Variants[o.Variant] == v && r.count(kind) == 0
+		})
+	}
+}
+
+// noteUnowned asks for a slow run of the calls that a change names. That shows which of them it follows.
+func (s *calls) noteUnowned(c sighting, names []string) {
+	s.IsUndivided[c.Kind()] = true
+	for _, d := range rows.Movements([]rows.Change{c.Change.Change}) {
+		s.ledger.unowned = append(s.ledger.unowned, movement{d, c.at})
+	}
+	var asked []*variant
+	for range mostCandidates {
+		r := s.best(names, func(r *run) bool {
+			v := r.call.variant
+			return v != nil && !r.call.IsRead && !slices.Contains(asked, v) && v.Waited < min(c.at-r.ended, s.Limit)
+		})
+		switch {
+		case r == nil || !r.call.isUndisturbed:
+			return
+		case c.at-r.ended > s.Limit && len(asked) == 0:
+			s.IsSlow[c.Kind()] = true
+			return
+		}
+		asked = append(asked, r.call.variant)
+		r.call.variant.Patience = max(r.call.variant.Patience, min(s.Limit, (c.at-r.ended).Truncate(idleWindow)+idleWindow))
+	}
+}
+
+// quietSince returns the time of the last request or change since a time, apart from polls. A call of HTTP counts until it has ended.
+func (s *calls) quietSince(since time.Duration) time.Duration {
+	last := max(since, s.pass.lastChange)
+	for _, q := range s.RequestsSince(since) {
+		switch {
+		case slices.Contains(s.Polls, q.Request):
+		case q.IsOpen && q.IsHTTP:
+			return s.Elapsed()
+		default:
+			last = max(last, q.Sent)
+		}
+	}
+	return last
+}

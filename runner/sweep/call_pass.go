@@ -1,0 +1,405 @@
+package sweep
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"chaosctl/internal/stdlib/each"
+	"chaosctl/runner/suite"
+	"chaosctl/runner/sweep/rows"
+)
+
+// The gate waits for the work that follows a call at once, until nothing has happened for quietGap. Tests have timeouts, so these waits
+// draw on a credit, which gains a third of the other time.
+const (
+	quietGap    = 40 * time.Millisecond
+	mostCredit  = 500 * time.Millisecond
+	creditShare = 3
+	// worthEnding is the rest of a pass from which it is ended after its last fault.
+	worthEnding = time.Second
+)
+
+// pass is one run of the tests.
+type pass struct {
+	began time.Duration
+	// recorded has the runs of the first one.
+	recorded []*run
+	// cursor follows the last changing call in the script.
+	cursor  int
+	hasCome map[int]bool
+	// isAstray is set once a changing call has left the script, or has got another response.
+	isAstray bool
+	isID     map[string]bool
+
+	// isFaultless is set if it may have no try, and trial if it may have only those of that one.
+	isFaultless bool
+	trial       *trial
+	// isSlow is set during a slow run, and wasSlow after one. The tests may then have timed out.
+	isSlow, wasSlow bool
+
+	tries []*try
+	// A loud try has left something that a later call or a test may notice. lastLoud is the end of the last one that was no repeat.
+	isLoud               bool
+	lastLoud, lastChange time.Duration
+	lastWait, lastLinger time.Duration
+	hasAdvanced          bool
+}
+
+// mayGoOn reports whether a pass is running, or whether another one is of use.
+func (s *calls) mayGoOn() bool {
+	if s.present != nil || s.isSpent {
+		return s.present != nil
+	}
+	if len(s.Script) == 0 {
+		return s.passes == 0
+	}
+	return len(s.due()) > 0 || s.Elapsed() < s.Until && (len(s.Judge.Trials) > 0 || s.awaitsSlowRun())
+}
+
+func (s *calls) awaitsSlowRun() bool {
+	return slices.ContainsFunc(s.subjects, func(o *subject) bool { return s.Variants[o.Variant].Patience > s.Variants[o.Variant].Waited })
+}
+
+// step serves the present call, or begins a pass. It then waits for the next call, so that the tests rest while the stage judges.
+func (s *calls) step(ctx context.Context) {
+	if s.present != nil {
+		s.serve(ctx)
+	} else if !s.beginPass(ctx) {
+		return
+	}
+	var result *suite.Tests
+	for s.goesOn(ctx) && result == nil && s.needsRest() {
+		var next *suite.Call
+		next, result = s.tests.Next(pollInterval)
+		s.collect(ctx, nil)
+		s.settleReferences()
+		if next != nil {
+			s.receive(next)
+			return
+		}
+	}
+	s.tests.Stop()
+	if s.goesOn(ctx) {
+		s.endPass(ctx, result)
+	}
+}
+
+// beginPass reports false if the next plans need new data.
+func (s *calls) beginPass(ctx context.Context) bool {
+	s.passes++
+	s.pass = &pass{began: s.Elapsed(), hasCome: map[int]bool{}, isID: map[string]bool{}}
+	s.pass.isFaultless = s.passes == 2 && s.order != nil && s.order.RepeatsTests && !s.Judge.HasRepeated
+	s.chooseTrial()
+	due := s.due()
+	isUrgent := func(p *plan) bool { return s.isProof(p) || due[0].original == nil && p.rank[0] == due[0].rank[0] }
+	hasUse := slices.ContainsFunc(due, func(p *plan) bool { return isUrgent(p) && s.fitsAny(p, s.ahead()) }) || len(due) == 0 && s.awaitsSlowRun()
+	if s.passes > 1 && !hasUse && s.pass.trial == nil && !s.pass.isFaultless {
+		s.isSpent = true
+		return false
+	}
+	s.tests.Begin(ctx)
+	return true
+}
+
+func (s *calls) receive(next *suite.Call) {
+	c := &call{Call: next, began: s.Elapsed()}
+	if len(s.Script) == 0 && len(s.pass.recorded) == 0 {
+		s.notePolls(s.pass.began)
+	}
+	if c.subject = s.align(c); c.subject == nil {
+		c.subject = &subject{again: noRun}
+		c.subject.Name = c.Route
+	} else {
+		c.variant = s.Variants[c.subject.Variant]
+	}
+	s.present = c
+	s.found.Calls += countIf(s.passes == 1)
+}
+
+func noRun(context.Context) *run { return nil }
+
+func (s *calls) notePolls(since time.Duration) {
+	s.Polls = each.AppendNew(s.Polls, each.Map(s.RequestsSince(since), Request.unnumbered)...)
+}
+
+// needsRest reports whether the rest of a pass may get a fault, give a reference, or judge a try.
+func (s *calls) needsRest() bool {
+	p := s.pass
+	if len(s.Script) == 0 || s.isSpent {
+		return !s.isSpent && s.Elapsed() < s.Until
+	}
+	isJudging := p.isFaultless || p.trial != nil || !p.isLoud && slices.ContainsFunc(p.tries, (*try).needsTest)
+	if p.cursor == 0 || s.Script[len(s.Script)-1].At-s.Script[p.cursor-1].At < worthEnding || isJudging && s.Elapsed() < s.Until {
+		return true
+	}
+	ahead := s.ahead()
+	lacksRuns := slices.ContainsFunc(ahead, func(o *subject) bool { return !s.isReady(o) }) && s.order != nil && s.Elapsed() < s.Until
+	return lacksRuns || slices.ContainsFunc(s.due(), func(p *plan) bool { return s.fitsAny(p, ahead) })
+}
+
+func (s *calls) endPass(ctx context.Context, result *suite.Tests) {
+	p := s.pass
+	if len(s.Script) == 0 {
+		if result != nil {
+			s.endRecording(ctx, *result)
+		}
+		s.isSpent = result == nil
+		return
+	}
+	if s.handleExit(ctx); len(s.unsettled) > 0 && len(p.tries) == 0 {
+		s.idle(ctx, s.quietTime(), func() bool { return !slices.ContainsFunc(s.unsettled, s.lacksLateWork) })
+	}
+	s.settleReferences()
+	s.judgeTests(ctx, result)
+	s.FaultyPasses += countIf(slices.ContainsFunc(p.tries, func(t *try) bool { return t.plan.original == nil }))
+	if result != nil && len(p.tries) == 0 && s.passes > 1 && !p.wasSlow {
+		for i, e := range s.Script {
+			o := s.subjects[e.Subject]
+			o.NeedsNewData = o.NeedsNewData || !p.hasCome[i] && !o.SuitsUsedData && !o.IsRead
+		}
+	}
+	s.noteUncovered()
+	s.planCalls()
+	switch {
+	case p.hasAdvanced || len(s.unsettled) > 0 || s.Elapsed() > s.Until:
+	case s.passes > 1:
+		s.isSpent = true
+	default: // Not even new data brings their calls back, so their needs stay unmet.
+		hasRepeat := len(s.queue) > 0 && s.queue[0].original != nil
+		due := s.due()
+		s.queue = slices.DeleteFunc(s.queue, func(p *plan) bool { return slices.Contains(due, p) && (p.original != nil) == hasRepeat })
+		s.Judge.Trials = s.Judge.Trials[countIf(p.trial != nil && len(s.Judge.Trials) > 0):]
+		for _, v := range s.Variants {
+			v.Patience = 0
+		}
+	}
+}
+
+// endRecording idles once, and gives a worker that has not shown itself the recovery limit.
+func (s *calls) endRecording(ctx context.Context, result suite.Tests) {
+	s.found.FirstRun = &result
+	s.Judge.Broken = result.Failed
+	s.Judge.Description = suite.DescribeBroken(result)
+	if len(s.pass.recorded) == 0 {
+		s.isSpent = true
+		return
+	}
+	s.learnedAt = s.Elapsed()
+	s.idle(ctx, idleWindow, nil)
+	s.idle(ctx, s.Limit-idleWindow, func() bool { return !s.HasWorkers || s.hasSeenWorker })
+	if since := s.Elapsed() - idleWindow/2; s.pass.lastChange < since {
+		s.notePolls(since)
+	}
+	s.addToScript(s.pass.recorded)
+	s.noteUncovered()
+	s.planCalls()
+	s.waiveBroken(ctx)
+	isUnexplained := len(s.Uncovered) > 0 && !s.awaitsSlowRun()
+	for _, o := range s.subjects {
+		if v := s.Variants[o.Variant]; !o.IsRead && (isUnexplained || s.HasInvariants) {
+			v.Patience = max(v.Patience, quietGap, idleWindow*time.Duration(countIf(isUnexplained)))
+		}
+	}
+}
+
+// noteUncovered looks at the requests of a pass without faults, or of any pass if a worker is too slow for one.
+func (s *calls) noteUncovered() {
+	for _, q := range s.RequestsSince(s.pass.began) {
+		if q.IsOfWorker && q.isChange() && (len(s.tries) == 0 || len(s.IsSlow) > 0) {
+			s.Uncovered = each.AppendNew(s.Uncovered, q.unnumbered())
+		}
+	}
+}
+
+// waiveBroken sets aside the invariants that the tests break without any fault, as one about the operations of the description does.
+func (s *calls) waiveBroken(ctx context.Context) {
+	if s.HasInvariants && len(s.tries) == 0 {
+		s.Waived = each.AppendNew(s.Waived, s.lastinglyBroken(ctx, map[string]Evaluation{}, s.Elapsed())...)
+		s.Waive(s.Waived, nil)
+	}
+}
+
+// serve gives the present call its tries, or passes it on, and then responds.
+func (s *calls) serve(ctx context.Context) {
+	c := s.present
+	s.handleExit(ctx)
+	s.stage.subjects[c.Route] = c.subject
+	for p := s.choose(); p != nil && !c.isAnswered && s.goesOn(ctx); p = s.choose() {
+		s.queue = slices.DeleteFunc(s.queue, func(other *plan) bool { return other == p })
+		s.tryCall(ctx, p)
+	}
+	if !c.isAnswered && s.goesOn(ctx) {
+		s.sendUndisturbed(ctx)
+	}
+	s.present = nil
+	if c.hasLostTurn || !s.goesOn(ctx) {
+		return
+	}
+	if !c.isAcknowledged && !c.IsRead {
+		s.pass.isAstray = true
+		s.requeueChain(c)
+	}
+	c.Respond(c.response)
+	if r := s.ledger.latest; !c.IsRead && (c.variant.IsQuick || !c.variant.WasWatched && c.isUndisturbed) {
+		s.linger(ctx, r)
+	}
+	s.settleReferences()
+}
+
+func (s *calls) sendUndisturbed(ctx context.Context) {
+	c := s.present
+	o := c.subject
+	c.isUndisturbed = len(c.chain) == 0
+	isSlow := c.isUndisturbed && c.variant != nil && c.variant.Patience > c.variant.Waited && !s.pass.isLoud
+	if isSlow { // The work of the earlier calls must not count as its own.
+		s.idle(ctx, c.variant.Patience-(s.Elapsed()-max(s.pass.began, s.pass.lastWait))*time.Duration(countIf(s.isDrained())), nil)
+	}
+	s.TakeSources()
+	r := s.send(ctx, o, nil)
+	if c.IsRead {
+		s.shown = each.AppendNew(s.shown, s.TakeSources()...)
+	}
+	r.trace = s.promptTrace(r.began)
+	switch {
+	case c.hasLostTurn:
+	case len(s.Script) == 0:
+		s.pass.recorded = append(s.pass.recorded, r)
+	case o.recorded == nil:
+	case !c.isAcknowledged && c.response.IsServerError() && len(s.tries) > 0 && s.isReady(o):
+		s.outlastErrors(ctx, r)
+	case c.response.Shape != o.Shape || !s.hasUsualRows(r, o):
+		s.noteUnusual(r, o)
+	case isSlow:
+		s.watchSlowly(ctx, r)
+		fallthrough
+	case c.isUndisturbed && (!s.pass.isLoud || !s.isReady(o) || s.awaitsWitness(o)):
+		s.unsettled = append(s.unsettled, r)
+	}
+}
+
+// isDrained reports whether no changing call has followed the last slow run.
+func (s *calls) isDrained() bool {
+	return !slices.ContainsFunc(s.recent, func(r *run) bool { return !r.call.IsRead && r.began > s.pass.lastWait })
+}
+
+// hasUsualRows reports whether a run has changed the same tables in the same ways before its response.
+func (s *calls) hasUsualRows(r *run, o *subject) bool {
+	isTelling := func(kind rows.Kind) bool { return !s.IsLate[kind] && !s.IsUndivided[kind] }
+	tablesOf := func(kinds []rows.Kind) []string {
+		all := each.Map(each.Filter(kinds, isTelling), func(k rows.Kind) string { return k.Table + " " + string(k.Action) })
+		return slices.Compact(slices.Sorted(slices.Values(all)))
+	}
+	return o.IsRead || slices.Equal(tablesOf(each.Map(r.changes, rows.Change.Kind)), tablesOf(o.Kinds))
+}
+
+// noteUnusual takes an undisturbed run that differs from its recording. If no try explains that, then the data of an earlier pass does, or
+// the call varies by itself.
+func (s *calls) noteUnusual(r *run, o *subject) {
+	switch {
+	case s.pass.isLoud || o.IsRead || !r.call.isUndisturbed:
+	case s.passes > 1:
+		s.pass.hasAdvanced = s.pass.hasAdvanced || !o.NeedsNewData
+		o.NeedsNewData = true
+		o.SuitsUsedData = false
+	case r.call.response.Shape == o.Shape:
+		s.unsettled = append(s.unsettled, r)
+	}
+}
+
+// settleReferences lets an undisturbed run join its subject once it has the usual late work. Without that, a fault may have cost it a job.
+func (s *calls) settleReferences() {
+	s.unsettled = slices.DeleteFunc(s.unsettled, func(r *run) bool {
+		isOld := s.Elapsed()-r.ended >= s.quietTime()
+		if s.lacksLateWork(r) && (!isOld || len(s.tries) > 0) {
+			return isOld
+		}
+		o := r.call.subject
+		s.pass.hasAdvanced = s.pass.hasAdvanced || !s.isReady(o) && !o.NeedsNewData || len(o.runs) < o.Wanted || s.awaitsWitness(o)
+		o.SuitsUsedData = o.SuitsUsedData || s.passes > 1 && !o.NeedsNewData && r.began > s.pass.began
+		s.join(o, r)
+		return true
+	})
+}
+
+func (s *calls) lacksLateWork(r *run) bool {
+	o := r.call.subject
+	if len(o.runs) == 0 {
+		return slices.ContainsFunc(slices.Collect(maps.Keys(r.call.variant.Late)), func(k rows.Kind) bool { return r.count(k) == 0 && !s.IsUndivided[k] })
+	}
+	return len(s.absentWork(o, r)) > 0
+}
+
+// linger lets the work of a call pass before the next call begins.
+func (s *calls) linger(ctx context.Context, r *run) {
+	s.credit = min(mostCredit, s.credit+(s.Elapsed()-s.pass.lastLinger)/creditShare)
+	if began := s.Elapsed(); s.credit > 2*quietGap {
+		s.watch(ctx, r, s.credit, func() bool { return s.Elapsed()-s.quietSince(r.ended) >= quietGap })
+		s.credit -= s.Elapsed() - began
+		v := r.call.variant
+		v.WasWatched = true
+		v.IsQuick = v.IsQuick || len(r.lateTrace) > 0
+	}
+	s.pass.lastLinger = s.Elapsed()
+}
+
+// watchSlowly keeps the response back for as long as a worker may need. The invariants then show whether they hold between two calls.
+func (s *calls) watchSlowly(ctx context.Context, r *run) {
+	v := r.call.variant
+	s.pass.isSlow = true
+	s.watch(ctx, r, v.Patience, nil)
+	s.watch(ctx, r, mostCredit, func() bool { return s.Elapsed()-s.quietSince(r.ended) >= quietGap })
+	s.pass.isSlow = false
+	s.pass.wasSlow = true
+	s.pass.hasAdvanced = true
+	s.pass.lastWait = s.Elapsed()
+	v.Waited = v.Patience
+	s.waiveBroken(ctx)
+	for _, o := range s.subjects {
+		if s.Variants[o.Variant] == v {
+			o.addLateTrace(r.lateTrace)
+		}
+	}
+}
+
+// watch takes the requests that follow an undisturbed run for its own, if some of them change anything.
+func (s *calls) watch(ctx context.Context, r *run, limit time.Duration, isOver func() bool) {
+	s.watched = r
+	s.idle(ctx, limit, isOver)
+	s.watched = nil
+	late := each.Filter(s.RequestsSince(r.began), func(q Request) bool { return (q.IsOfWorker || q.Sent > r.ended) && !q.IsHandshake })
+	isWork := func(q Request) bool { return q.isChange() && !slices.Contains(s.Polls, q.Request) }
+	if r.call.isUndisturbed && len(s.unjudged) == 0 && (r.lag > 0 || slices.ContainsFunc(late, isWork)) {
+		r.lateTrace = each.Filter(numbered(late), func(q Request) bool { return q.Nth == 1 })
+	}
+}
+
+// finishCalls says what the stage has left to the next cluster, and what no pass has tested.
+func (s *calls) finishCalls() {
+	s.tests.Stop()
+	repeats := each.Filter(s.queue, func(p *plan) bool { return p.original != nil && len(p.original.verdict.damage) > 0 })
+	s.result.Left += len(repeats) + len(s.Judge.Trials) + countIf(s.awaitsSlowRun())
+	s.found.Recording = s.save()
+	s.found.Tries = each.Map(s.tries, (*try).summary)
+	s.found.NeedsNewData = s.Judge.NeedsNewData
+	s.found.Broken = s.Judge.Description
+	open := each.Map(repeats, func(p *plan) string { return "the repeat of " + p.at.String() })
+	for _, q := range s.Uncovered {
+		open = append(open, point{Request: Request{Request: q}, Operation: "a worker"}.String())
+	}
+	if slices.ContainsFunc(s.Judge.Trials, func(t *trial) bool { return t.IsNeeded }) {
+		open = append(open, "which fault has broken a test")
+	}
+	if len(s.Script) == 0 && s.found.FirstRun == nil || s.awaitsSlowRun() {
+		open = append(open, "the calls of the tests, whose recording is incomplete")
+		s.result.Rest = max(s.result.Rest, s.Elapsed())
+	}
+	if len(s.Script) > 0 && len(s.Points) == 0 {
+		s.found.Problem = "no call of the tests has caused a request from one role to another"
+	}
+	s.result.Untested = append(s.result.Untested, open...)
+	if len(open) > 0 && s.result.Left > 0 && len(s.Script) > 0 {
+		s.result.Rest = max(s.result.Rest, s.Script[len(s.Script)-1].At+s.Limit)
+	}
+}
