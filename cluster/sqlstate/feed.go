@@ -3,10 +3,8 @@ package sqlstate
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"chaosctl/cluster/feed"
@@ -25,27 +23,40 @@ const installTimeout = time.Minute
 type Feed struct {
 	databases []*fedDatabase
 	tables    []fedTable // The log names a table by its position here.
+	except    []string
+	roles     map[int]string
+	catalog   Catalog
+	// initial has the schemas and databases that existed at the start.
+	initial map[string]bool
+	// isOpen is set once the tests may run. From then on, the Feed waits for no lock of the application.
+	isOpen bool
 }
 
 type fedDatabase struct {
-	session
-	log    rowLog
-	tables []fedTable
-}
-
-type fedTable struct {
-	*Table
-	object Object
-	name   string
-	number int
-	key    []string
+	session // Its connection is nil while the database is disconnected.
+	log     rowLog
+	id      string // A database that is dropped and created again has another ID.
+	// isLocked means that the application is about to copy, rename or drop the database, which needs all other sessions to end.
+	isLocked bool
+	version  string // This is the latest schema version for which all tables have their triggers.
+	// followed is nil while the database has no log.
+	followed map[Object]fedTable
 }
 
 // rowLog has the statements of an engine for a Feed.
 type rowLog interface {
 	// isReplica reports whether the server only copies another one.
 	isReplica(ctx context.Context, s session) (bool, error)
-	install(ctx context.Context, s session, tables []fedTable) error
+	// schemaVersion returns a string that changes with the tables and their columns. Known is an earlier result.
+	schemaVersion(ctx context.Context, s session, known string) (string, error)
+	// create makes an empty log. It may put that in the database of a neighbor.
+	create(ctx context.Context, s session, neighbor Object) error
+	// listTriggers returns a query for the database and the table of each trigger of a Feed, and a statement that drops it.
+	listTriggers() string
+	// limitLockWait returns a statement that sets the lock timeout of a session, or the nearest one that the engine has.
+	limitLockWait(limit time.Duration) string
+	// install replaces the triggers of some tables, and sets the error of each. It waits for a lock no longer than a limit.
+	install(ctx context.Context, s session, tables []*installation, limit time.Duration)
 	// take removes the committed entries, and passes each in order: its table, the old row, the new row, the client and the transaction.
 	take(ctx context.Context, s session, entry func(fields [][]byte)) error
 	remove(ctx context.Context, s session) error
@@ -55,140 +66,153 @@ type rowLog interface {
 func OpenFeed(ctx context.Context, servers []Server, except []string) (_ *Feed, err error) {
 	ctx, cancel := context.WithTimeout(ctx, installTimeout)
 	defer cancel()
-	f := &Feed{}
+	f := &Feed{except: except, roles: map[int]string{}, initial: map[string]bool{}}
 	defer func() {
 		if err != nil {
 			f.Close()
 		}
 	}()
-	roles := map[int]string{}
 	for _, server := range servers {
 		// The primaries of one role, as in Galera, have the same data.
 		if slices.ContainsFunc(f.databases, func(d *fedDatabase) bool { return d.server.Role == server.Role }) {
 			continue
 		}
-		roles[server.Node] = server.Role
-		if err := f.connect(ctx, server); err != nil {
+		f.roles[server.Node] = server.Role
+		if err := f.addServer(ctx, server); err != nil {
 			return nil, err
 		}
 	}
-	if err := f.listTables(ctx, roles, except); err != nil {
+	if err := f.listDatabases(ctx); err != nil {
+		return nil, err
+	}
+	if err := f.nameInitialTables(ctx); err != nil {
 		return nil, err
 	}
 	for _, d := range f.databases {
-		if err := d.log.install(ctx, d.session, d.tables); err != nil {
-			return nil, fmt.Errorf("add triggers to %s: %w", d.server.Role, err)
+		for d.version == "" {
+			if err := f.follow(ctx, d); err != nil {
+				return nil, err
+			}
 		}
+		d.disconnect()
 	}
+	f.isOpen = true
 	return f, nil
 }
 
-func (f *Feed) connect(ctx context.Context, server Server) error {
+func (f *Feed) addServer(ctx context.Context, server Server) error {
 	var log rowLog = postgresRowLog{}
 	if server.Engine == MySQL {
 		log = &mysqlRowLog{}
 	}
-	first, err := openSession(ctx, server, "")
-	if err != nil {
+	return withSession(ctx, server, "", func(s session) error {
+		isReplica, err := log.isReplica(ctx, s)
+		if err == nil && !isReplica {
+			f.databases = append(f.databases, &fedDatabase{session: session{server: server}, log: log})
+		}
 		return err
+	})
+}
+
+// listDatabases adds the new databases of PostgreSQL, and forgets the dropped ones. One session of MySQL sees all databases.
+func (f *Feed) listDatabases(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
+	defer cancel()
+	var current []*fedDatabase
+	for _, first := range f.databases {
+		if first.server.Engine == MySQL {
+			current = append(current, first)
+		}
+		if first.server.Engine == MySQL || first.database != "" {
+			continue
+		}
+		if err := first.reconnect(ctx); err != nil {
+			return err
+		}
+		err := first.query(ctx, postgresFedDatabases, func(row [][]byte) {
+			d := &fedDatabase{session: session{server: first.server, database: string(row[0])}, log: first.log, id: string(row[1])}
+			isSame := func(old *fedDatabase) bool { return old.server.Node == d.server.Node && old.id == d.id }
+			if i := slices.IndexFunc(f.databases, isSame); i >= 0 {
+				d = f.databases[i]
+			}
+			d.isLocked = string(row[2]) == "t"
+			current = append(current, d)
+		})
+		if err != nil {
+			return fmt.Errorf("list the databases of %s: %w", first.server.Role, err)
+		}
 	}
-	if isReplica, err := log.isReplica(ctx, first); err != nil || isReplica {
-		first.close()
-		return err
+	for _, d := range f.databases {
+		if d.isLocked || !slices.Contains(current, d) {
+			d.disconnect()
+		}
 	}
-	f.databases = append(f.databases, &fedDatabase{session: first, log: log})
-	if first.databases == "" {
+	f.databases = current
+	return nil
+}
+
+func (d *fedDatabase) reconnect(ctx context.Context) error {
+	if d.connection != nil {
 		return nil
 	}
-	names, err := first.texts(ctx, first.databases)
-	for _, name := range names {
-		var other session
-		if other, err = openSession(ctx, server, name); err != nil {
-			break
-		}
-		f.databases = append(f.databases, &fedDatabase{session: other, log: log})
+	s, err := openSession(ctx, d.server, d.database)
+	if err == nil {
+		d.session = s
 	}
 	return err
 }
 
-func (f *Feed) listTables(ctx context.Context, roles map[int]string, except []string) error {
-	shapes := map[Object]*Table{}
-	homes := map[Object]*fedDatabase{}
-	for _, d := range f.databases {
-		tables, err := d.listTables(ctx)
-		if err != nil {
-			return err
-		}
-		for object, table := range tables {
-			if !strings.HasPrefix(object.Table, logPrefix) {
-				shapes[object] = table
-				homes[object] = d
-			}
-		}
+func (d *fedDatabase) disconnect() {
+	if d.connection != nil {
+		d.close()
+		d.connection = nil
 	}
-	objects := slices.SortedFunc(maps.Keys(shapes), Object.Compare)
-	names := new(Catalog).name(slices.Clone(objects), func(node int) string { return roles[node] })
-	for _, object := range objects {
-		t := fedTable{Table: shapes[object], object: object, name: names[object], number: len(f.tables)}
-		if !t.leaveOut(object, t.name, except) {
-			for _, c := range t.Columns {
-				if c.IsKey {
-					t.key = append(t.key, c.Name)
-				}
-			}
-			f.tables = append(f.tables, t)
-			homes[object].tables = append(homes[object].tables, t)
-		}
-	}
-	// An idle connection would keep the application from copying or dropping a database.
-	f.databases = slices.DeleteFunc(f.databases, func(d *fedDatabase) bool {
-		if len(d.tables) == 0 {
-			d.close()
-		}
-		return len(d.tables) == 0
-	})
-	return nil
 }
 
-// leaveOut removes the columns that some patterns name, apart from those of the key. It reports whether they name the whole table.
-func (t *Table) leaveOut(object Object, name string, except []string) (isWhole bool) {
-	renamed := object
-	renamed.Table = name
-	t.Columns = slices.DeleteFunc(t.Columns, func(c Column) bool {
-		return !c.IsKey && (object.column(c.Name).Matches(except) || renamed.column(c.Name).Matches(except))
-	})
-	return object.Matches(except) || renamed.Matches(except)
-}
-
-// Take returns the changes that were committed since the last call. It connects again once, because a server may end an idle session.
+// Take returns the changes that were committed since the last call, and begins to follow the tables that were created since then.
+// It connects again once, because a server may end an idle session.
 func (f *Feed) Take(ctx context.Context) (changes []feed.Change, err error) {
-	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
-	defer cancel()
 	add := func(fields [][]byte) {
 		number, err := strconv.Atoi(string(fields[0]))
 		if err == nil && number < len(f.tables) {
 			t := f.tables[number]
 			changes = append(changes, feed.Change{
-				Table: t.name, Key: t.key, Old: slices.Clone(fields[1]), New: slices.Clone(fields[2]),
+				Table: t.name, Key: t.key, Old: t.withTenant(fields[1]), New: t.withTenant(fields[2]),
 				Client: string(fields[3]), Transaction: t.object.Database + " " + string(fields[4]),
 			})
 		}
 	}
+	if err = f.takeAll(ctx, add); err != nil {
+		for _, d := range f.databases {
+			d.disconnect()
+		}
+		err = f.takeAll(ctx, add)
+	}
+	return changes, err
+}
+
+func (f *Feed) takeAll(ctx context.Context, entry func([][]byte)) error {
+	if err := f.listDatabases(ctx); err != nil {
+		return err
+	}
 	for _, d := range f.databases {
-		if d.log.take(ctx, d.session, add) == nil {
+		if d.isLocked {
 			continue
 		}
-		again, err := openSession(ctx, d.server, d.database)
-		if err != nil {
-			return nil, err
+		if err := f.follow(ctx, d); err != nil {
+			return err
 		}
-		d.close()
-		d.session = again
-		if err := d.log.take(ctx, d.session, add); err != nil {
-			return nil, fmt.Errorf("read the changes of %s: %w", d.server.Role, err)
+		if d.followed == nil {
+			continue
+		}
+		ctx, cancel := context.WithTimeout(ctx, stepTimeout)
+		err := d.log.take(ctx, d.session, entry)
+		cancel()
+		if err != nil {
+			return fmt.Errorf("read the changes of %s: %w", d.server.Role, err)
 		}
 	}
-	return changes, nil
+	return nil
 }
 
 // Close removes the triggers and ends the connections. A trigger that it cannot remove breaks no write, and the next Feed replaces it.
@@ -196,7 +220,9 @@ func (f *Feed) Close() {
 	ctx, cancel := context.WithTimeout(context.Background(), installTimeout)
 	defer cancel()
 	for _, d := range f.databases {
-		_ = withSession(ctx, d.server, d.database, func(s session) error { return d.log.remove(ctx, s) }) // Its own may have ended.
+		if d.followed != nil {
+			_ = withSession(ctx, d.server, d.database, func(s session) error { return d.log.remove(ctx, s) }) // Its own may have ended.
+		}
 	}
 	f.Disconnect()
 }
@@ -204,7 +230,7 @@ func (f *Feed) Close() {
 // Disconnect is Close for servers whose data is about to be discarded.
 func (f *Feed) Disconnect() {
 	for _, d := range f.databases {
-		d.close()
+		d.disconnect()
 	}
 	f.databases = nil
 }

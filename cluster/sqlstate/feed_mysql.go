@@ -1,12 +1,14 @@
 package sqlstate
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
-
-	"golang.org/x/sync/errgroup"
+	"sync"
+	"time"
 )
 
 // mysqlRowLog keeps the log in a database of its own. For an account that cannot create one, it is beside the first table.
@@ -27,35 +29,68 @@ func (*mysqlRowLog) isReplica(ctx context.Context, s session) (bool, error) {
 	return len(sources) > 0, nil
 }
 
-func (l *mysqlRowLog) install(ctx context.Context, s session, tables []fedTable) error {
+// schemaVersion counts the statements that change tables. The server counts a statement when it begins, so the version also names the
+// sessions that still run one.
+func (*mysqlRowLog) schemaVersion(ctx context.Context, s session, known string) (version string, err error) {
+	err = s.query(ctx, `SHOW GLOBAL STATUS WHERE variable_name IN
+		('Com_create_table', 'Com_alter_table', 'Com_rename_table', 'Com_drop_table', 'Com_drop_db')`, func(row [][]byte) { version += string(row[1]) + " " })
+	if err != nil || version == known {
+		return version, err
+	}
+	running, err := s.texts(ctx, `SELECT id FROM information_schema.processlist
+		WHERE id <> connection_id() AND lower(info) REGEXP '(create|alter|rename|drop)[a-z[:space:]]+(table|database|schema)' ORDER BY id`)
+	return version + strings.Join(running, " "), err
+}
+
+func (l *mysqlRowLog) create(ctx context.Context, s session, neighbor Object) error {
 	home := feedName
 	if s.exec(ctx, "CREATE DATABASE IF NOT EXISTS "+home) != nil {
-		home = tables[0].object.Database
+		home = neighbor.Database
 	}
 	l.transactional = mysqlTable{home, feedName + "_innodb"}.quoted(s.dialect)
 	l.plain = mysqlTable{home, feedName + "_myisam"}.quoted(s.dialect)
 	const create = `CREATE TABLE IF NOT EXISTS %s (id bigint unsigned PRIMARY KEY, number int, old_row longblob, new_row longblob,
 		client varchar(255), tx bigint) ENGINE = %s; DELETE FROM %[1]s;`
-	if err := s.exec(ctx, fmt.Sprintf(create, l.transactional, "InnoDB")+fmt.Sprintf(create, l.plain, "MyISAM")); err != nil {
-		return err
-	}
+	return s.exec(ctx, fmt.Sprintf(create, l.transactional, "InnoDB")+fmt.Sprintf(create, l.plain, "MyISAM"))
+}
+
+func (*mysqlRowLog) listTriggers() string {
+	return "SELECT table_schema, event_object_table, concat('DROP TRIGGER IF EXISTS ', " + mysqlQuoted + `, ';') FROM (
+		SELECT trigger_schema AS table_schema, trigger_name AS table_name, event_object_table FROM information_schema.triggers
+		WHERE trigger_name LIKE '` + feedName + "%') t"
+}
+
+// limitLockWait rounds to seconds. MariaDB accepts 0, and MySQL raises that to 1.
+func (*mysqlRowLog) limitLockWait(limit time.Duration) string {
+	return fmt.Sprintf("SET lock_wait_timeout = %.0f;", limit.Seconds())
+}
+
+func (l *mysqlRowLog) install(ctx context.Context, s session, tables []*installation, limit time.Duration) {
 	lackRollback, err := s.texts(ctx, "SELECT "+mysqlQuoted+` FROM information_schema.tables t JOIN information_schema.engines USING (engine)
 		WHERE transactions <> 'YES' AND table_schema`+mysqlOwn)
-	if err != nil {
-		return err
-	}
-	var statements []string
-	for _, t := range tables {
+	errs := inParallel(ctx, s, tables, func(own session, t *installation) error {
+		if err != nil {
+			return err
+		}
+		if limit == runningLockWait && hasMetadataLock(ctx, own, t.object) {
+			return errLocked
+		}
 		log := l.transactional
 		if slices.Contains(lackRollback, t.quoted) {
 			log = l.plain
 		}
-		statements = append(statements, mysqlRowTriggers(s.dialect, t, log))
+		return own.exec(ctx, l.limitLockWait(limit)+t.drops+mysqlRowTriggers(s.dialect, t.fedTable, log))
+	})
+	for i, t := range tables {
+		t.err = errs[i]
 	}
-	if err := dropRowTriggers(ctx, s); err != nil {
-		return err
-	}
-	return execInParallel(ctx, s, statements)
+}
+
+// hasMetadataLock spares MySQL its shortest wait of a second, in which it could end a deadlock by rolling the application back.
+// MariaDB shows no locks by default, but it does not wait either.
+func hasMetadataLock(ctx context.Context, s session, table Object) bool {
+	locks, _ := s.texts(ctx, "SELECT 1 FROM performance_schema.metadata_locks WHERE object_schema = "+s.text(table.Database)+" AND object_name = "+s.text(table.Table))
+	return len(locks) > 0
 }
 
 // mysqlRowTriggers ignores the errors 1054 and 1146, so that a dropped column or log breaks no write.
@@ -82,30 +117,26 @@ func mysqlRowTriggers(d dialect, t fedTable, log string) string {
 	return statements.String()
 }
 
-func execInParallel(ctx context.Context, s session, statements []string) error {
-	group, ctx := errgroup.WithContext(ctx)
-	for share := range slices.Chunk(statements, 1+len(statements)/mysqlInstallers) {
-		group.Go(func() error {
-			return withSession(ctx, s.server, "", func(own session) (err error) {
-				for i := 0; i < len(share) && err == nil; i++ {
-					err = own.exec(ctx, share[i])
+// inParallel calls a function for each item with one of several new sessions, and returns the error of each item.
+func inParallel[T any](ctx context.Context, s session, items []T, use func(session, T) error) []error {
+	errs := make([]error, len(items))
+	var group sync.WaitGroup
+	for first := range min(mysqlInstallers, len(items)) {
+		group.Go(func() {
+			own, err := openSession(ctx, s.server, "")
+			if err == nil {
+				defer own.close()
+			}
+			for i := first; i < len(items); i += mysqlInstallers {
+				errs[i] = err
+				if err == nil {
+					errs[i] = use(own, items[i])
 				}
-				return err
-			})
+			}
 		})
 	}
-	return group.Wait()
-}
-
-func dropRowTriggers(ctx context.Context, s session) error {
-	var statements []string
-	err := s.query(ctx, "SELECT trigger_schema, trigger_name FROM information_schema.triggers WHERE trigger_name LIKE '"+feedName+"%'", func(row [][]byte) {
-		statements = append(statements, "DROP TRIGGER IF EXISTS "+mysqlTable{string(row[0]), string(row[1])}.quoted(s.dialect))
-	})
-	if err != nil {
-		return err
-	}
-	return execInParallel(ctx, s, statements)
+	group.Wait()
+	return errs
 }
 
 // take deletes each entry by itself. The server may turn a list of IDs into a scan, which would wait for uncommitted entries.
@@ -127,7 +158,10 @@ func (l *mysqlRowLog) take(ctx context.Context, s session, entry func([][]byte))
 }
 
 func (l *mysqlRowLog) remove(ctx context.Context, s session) error {
-	if err := dropRowTriggers(ctx, s); err != nil || l.plain == "" {
+	var drops []string
+	err := s.query(ctx, l.listTriggers(), func(row [][]byte) { drops = append(drops, string(row[2])) })
+	errs := inParallel(ctx, s, drops, func(own session, drop string) error { return own.exec(ctx, drop) })
+	if err := cmp.Or(err, errors.Join(errs...)); err != nil {
 		return err
 	}
 	if err := s.exec(ctx, "DROP TABLE IF EXISTS "+l.transactional+", "+l.plain); err != nil {
