@@ -1,6 +1,10 @@
 package suite
 
 import (
+	"encoding/json"
+	"maps"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -8,24 +12,41 @@ import (
 	"chaosctl/metrics/history"
 )
 
+// The files in testdata are the output of real runners, for a suite with passing, failing, skipped, pending, nested and parameterized
+// tests. The table in failures.json has the names of some files, and the assertion of each test that fails in them.
 func TestNamesAndAssertionsOfRunners(t *testing.T) {
-	for _, test := range []struct{ output, name, assertion string }{
-		{
-			"___ test_a ___\nE   assert 1 == 2\n___ test_pay ___\n>  assert paid\nE   assert 2 == 1\n=== summary ===\n" +
-				"FAILED tests/test_shop.py::test_a - assert 1...\nFAILED tests/test_shop.py::test_pay - assert 2...",
-			"tests/test_shop.py::test_pay", "assert 2 == 1",
-		},
-		{"FAIL: test_pay (shop.Pay.test_pay)\nTraceback\nAssertionError: 409 != 201\nFAILED (failures=1)", "test_pay (shop.Pay.test_pay)", "AssertionError: 409 != 201"},
-		{"--- FAIL: TestPay (0.10s)\n    api_test.go:12: got 2 charges\nFAIL", "TestPay", "api_test.go:12: got 2 charges"},
-		{"  ● shop › pays\n\n    expect(received).toBe(expected)\n", "shop › pays", "expect(received).toBe(expected)"},
-		{"  1.  AssertionError   Response has an article   \n   expected false to be truthy", "Response has an article", "expected false to be truthy"},
-		{"curl: (22) The requested URL returned error: 500", unnamed, "curl: (22) The requested URL returned error: 500"},
-	} {
-		var tests Tests
-		tests.Add(history.DriverRun{Detail: test.output})
-		if got := tests.Describe(test.name); !slices.Contains(tests.Failed, test.name) || got.Assertion != test.assertion {
-			t.Errorf("%q: got %q with %q", test.output, tests.Failed, got.Assertion)
+	read := func(name string) []byte {
+		content, err := os.ReadFile(filepath.Join("testdata", name))
+		if err != nil {
+			t.Fatal(err)
 		}
+		return content
+	}
+	var table map[string]map[string]string
+	if err := json.Unmarshal(read("failures.json"), &table); err != nil || len(table) == 0 {
+		t.Fatalf("got %d runners and %v", len(table), err)
+	}
+	for files, want := range table {
+		for file := range strings.FieldsSeq(files) {
+			var tests Tests
+			tests.Add(history.DriverRun{Detail: string(read(file + ".txt"))})
+			got := map[string]string{}
+			for _, name := range tests.Failed {
+				got[name] = tests.Describe(name).Assertion
+			}
+			if !maps.Equal(got, want) {
+				t.Errorf("%s: got %q, want %q", file, got, want)
+			}
+		}
+	}
+}
+
+func TestOutputWithoutNamesIsQuoted(t *testing.T) {
+	const output = "curl: (22) The requested URL returned error: 500"
+	var tests Tests
+	tests.Add(history.DriverRun{Detail: output})
+	if got := tests.Describe(unnamed).Assertion; !slices.Equal(tests.Failed, []string{unnamed}) || got != output {
+		t.Errorf("got %q with %q", tests.Failed, got)
 	}
 }
 
