@@ -1,7 +1,6 @@
 package sqlstate
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -43,6 +42,11 @@ func (*mysqlRowLog) schemaVersion(ctx context.Context, s session, known string) 
 }
 
 func (l *mysqlRowLog) create(ctx context.Context, s session, neighbor Object) error {
+	if l.plain == "" { // The triggers of an earlier Feed may have the names that this one gives to other tables.
+		if err := l.dropTriggers(ctx, s); err != nil {
+			return err
+		}
+	}
 	home := feedName
 	if s.exec(ctx, "CREATE DATABASE IF NOT EXISTS "+home) != nil {
 		home = neighbor.Database
@@ -157,11 +161,15 @@ func (l *mysqlRowLog) take(ctx context.Context, s session, entry func([][]byte))
 	return err
 }
 
-func (l *mysqlRowLog) remove(ctx context.Context, s session) error {
+func (l *mysqlRowLog) dropTriggers(ctx context.Context, s session) error {
 	var drops []string
 	err := s.query(ctx, l.listTriggers(), func(row [][]byte) { drops = append(drops, string(row[2])) })
 	errs := inParallel(ctx, s, drops, func(own session, drop string) error { return own.exec(ctx, drop) })
-	if err := cmp.Or(err, errors.Join(errs...)); err != nil {
+	return errors.Join(append(errs, err)...)
+}
+
+func (l *mysqlRowLog) remove(ctx context.Context, s session) error {
+	if err := l.dropTriggers(ctx, s); err != nil {
 		return err
 	}
 	if err := s.exec(ctx, "DROP TABLE IF EXISTS "+l.transactional+", "+l.plain); err != nil {

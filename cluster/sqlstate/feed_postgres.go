@@ -23,11 +23,12 @@ const postgresFedDatabases = `SELECT CASE WHEN datname <> 'postgres' THEN datnam
 	FROM pg_database WHERE datname = 'postgres' OR datallowconn AND NOT datistemplate AND datconnlimit <> -2 ORDER BY oid`
 
 // The function gets the number of its table, and then the columns to leave out. Without the log, it would fail the application's write, so
-// both are dropped together.
+// both are dropped together. A new function also removes the triggers of an earlier Feed, or those that a database has from its template.
 const postgresCreateRowLog = postgresUnnoticed + `CREATE SCHEMA IF NOT EXISTS ` + feedName + `;
 CREATE UNLOGGED TABLE IF NOT EXISTS ` + feedName + `.entries (id bigserial, number text, old_row jsonb, new_row jsonb, client inet, tx bigint);
 DELETE FROM ` + feedName + `.entries;
-CREATE OR REPLACE FUNCTION ` + feedName + `.record() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog AS $$
+DROP FUNCTION IF EXISTS ` + feedName + `.record CASCADE;
+CREATE FUNCTION ` + feedName + `.record() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog AS $$
 BEGIN
 	INSERT INTO ` + feedName + `.entries VALUES (DEFAULT, TG_ARGV[0], CASE TG_OP WHEN 'TRUNCATE' THEN '{}' ELSE to_jsonb(OLD) - TG_ARGV[1:] END,
 		to_jsonb(NEW) - TG_ARGV[1:], inet_client_addr(), txid_current());

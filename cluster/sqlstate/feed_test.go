@@ -47,6 +47,7 @@ func TestFeedHasEachCommittedChangeOnce(t *testing.T) {
 			server := startServer(t, engine)
 			app := connect(t, server, "app")
 			app.must("CREATE TABLE t (id int PRIMARY KEY, n int, secret int); CREATE TABLE skipped " + keyed)
+			openFeed(t, server, "t").Disconnect() // Its triggers stay, with the numbers that the next Feed uses for another table.
 			feed := openFeed(t, server, "skipped", "t.secret")
 			expectChanges(t, feed, app, []feedStep{
 				{"INSERT INTO t VALUES (1, 5, 9); INSERT INTO skipped VALUES (1, 1)", "t[id]:>map[id:1 n:5];"},
