@@ -7,6 +7,7 @@ import (
 	"os"
 	"time"
 
+	"chaosctl/internal/network/protocol"
 	"chaosctl/internal/stdlib/wait"
 )
 
@@ -101,13 +102,17 @@ func (r *clientReader) read() ([]byte, error) {
 	client := r.conn.client
 	n, err := client.Read(r.buffer)
 	data := bytes.Clone(r.buffer[:n])
-	if n < smallestPiece || !r.conn.mayGetError() {
+	// Some clients write the head and the body separately. A fault can repeat a request only if its first piece has the name.
+	joinsPieces := n >= smallestPiece && r.conn.mayGetError()
+	hasMore := joinsPieces || protocol.AwaitsBody(data)
+	if !hasMore {
 		return data, err
 	}
-	for err == nil && n >= smallestPiece && len(data) < maxRequestSize {
+	for err == nil && hasMore && len(data) < maxRequestSize {
 		_ = client.SetReadDeadline(time.Now().Add(longestGap)) // a failure shows in Read
 		n, err = client.Read(r.buffer)
 		data = append(data, r.buffer[:n]...)
+		hasMore = joinsPieces && n >= smallestPiece
 	}
 	_ = client.SetReadDeadline(time.Time{})
 	if !errors.Is(err, os.ErrDeadlineExceeded) {

@@ -34,7 +34,7 @@ func (r Request) WholeLink() Request {
 }
 
 // Covers reports whether a request equals another one, or stands for it. "POST /orders/*" does not cover "POST /orders/*/refund",
-// which is other code. "POST /" covers each operation of AWS at that path, such as "POST / PutItem".
+// which is other code. "POST /" covers each operation at that path, such as "POST / PutItem".
 func (r Request) Covers(other Request) bool {
 	switch {
 	case r == other, r.hasOperationIn(other):
@@ -50,6 +50,9 @@ func (r Request) Covers(other Request) bool {
 }
 
 func (r Request) hasOperationIn(other Request) bool {
+	if strings.HasSuffix(string(r), "/trpc/*") { // an earlier release has masked these procedures
+		return strings.HasPrefix(string(other), strings.TrimSuffix(string(r), "*"))
+	}
 	_, name := r.split()
 	return strings.HasPrefix(name, "POST /") && strings.HasPrefix(string(other), string(r)+" ")
 }

@@ -205,7 +205,7 @@ func readCall(client *capture, dial dialFunc) (*call, error) {
 	if _, err := io.Copy(io.Discard, request.Body); err != nil {
 		return nil, err
 	}
-	route, isRead := protocol.Route(request.Method, request.RequestURI)
+	route, isRead := protocol.Route(request.Method, request.RequestURI, nil)
 	return &call{route: route, isRead: isRead, request: request, raw: client.take(), dial: dial, client: client}, nil
 }
 

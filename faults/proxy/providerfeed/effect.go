@@ -59,7 +59,7 @@ func nounOf(action string) string {
 type effect struct {
 	kind        history.RepeatKind // empty if it creates nothing
 	id          string             // of what it has created, now or earlier; empty if that is unknown
-	method      string             // in the body, as in JSON-RPC or GraphQL
+	route       string             // the name of the request, with the method in its body, as in JSON-RPC or GraphQL
 	retryKey    string             // its idempotency key, if any
 	request     any                // its body, as far as that has fields
 	fingerprint string             // of the request without its headers
@@ -72,16 +72,17 @@ type effect struct {
 func effectOf(t proxy.Transcript, provider string) (_ effect, isChange bool) {
 	if t.Protocol == protocol.SMTP {
 		isMail := t.Name == "DATA" || t.Name == "BDAT LAST"
-		return effect{kind: history.RepeatedMessage}, isMail && bytes.HasPrefix(t.Output, []byte("2"))
+		return effect{kind: history.RepeatedMessage, route: t.Name}, isMail && bytes.HasPrefix(t.Output, []byte("2"))
 	}
 	x, isAccepted := readExchange(t)
 	if !isAccepted {
 		return effect{}, false
 	}
 	method, result, isQuery := x.unwrap()
+	endpoint := x.withoutCall(t.Name)
 	action := wordsOf(method)
 	if method == "" {
-		path := strings.TrimRight(strings.TrimPrefix(t.Name, x.request.Method), "/*")
+		path := strings.TrimRight(strings.TrimPrefix(endpoint, x.request.Method), "/*")
 		action = wordsOf(path[strings.LastIndex(path, "/")+1:])
 	}
 	if isQuery || queryWords.MatchString(action) || hasFailed(result) || x.grantsAccess(result) {
@@ -89,7 +90,8 @@ func effectOf(t proxy.Transcript, provider string) (_ effect, isChange bool) {
 	}
 	text := x.request.RequestURI + " " + string(x.input)
 	sum := sha256.Sum256([]byte(text))
-	e := effect{method: method, action: action, fingerprint: string(sum[:]), request: x.fields, retryKey: x.retryKey()}
+	e := effect{action: action, fingerprint: string(sum[:]), request: x.fields, retryKey: x.retryKey()}
+	e.route = strings.TrimSpace(endpoint + " " + method)
 	e.isUndo = x.request.Method == http.MethodDelete || undoWords.MatchString(action)
 	if e.isUndo || undoWords.MatchString(wordsOf(text)) { // as in {"status": "canceled"}
 		e.mayUndo = token.FindAllString(text, -1)
@@ -167,6 +169,14 @@ func decode(body []byte) (value any) {
 		return strings.TrimSpace(string(body))
 	}
 	return value
+}
+
+// withoutCall removes the operation of GraphQL or JSON-RPC from a name. A table is named by the field of a mutation instead, which stays
+// the same if two operations of a client use it.
+func (x exchange) withoutCall(name string) string {
+	named, _ := protocol.Route(x.request.Method, x.request.RequestURI, x.input)
+	plain, _ := protocol.Route(x.request.Method, x.request.RequestURI, nil)
+	return strings.TrimSuffix(name, strings.TrimPrefix(named, plain))
 }
 
 // unwrap removes the envelope of JSON-RPC or GraphQL, which have one route for all their methods. The id of that envelope is no object.

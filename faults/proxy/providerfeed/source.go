@@ -97,7 +97,7 @@ func (s *Source) add(t proxy.Transcript, e effect) {
 	s.calls++
 	o := &Object{
 		Logged: t.Logged, Kind: e.kind, Provider: s.roles.Of(t.To).Name, Fingerprint: e.fingerprint, id: e.id, action: e.action,
-		Route: strings.TrimSpace(history.RequestName(s.roles, t.From, t.To, t.Name) + " " + e.method),
+		Route: history.RequestName(s.roles, t.From, t.To, e.route),
 	}
 	if s.routes[o.Route] == nil {
 		s.routes[o.Route] = &route{ids: map[string]bool{}, retryKeys: map[string]bool{}}

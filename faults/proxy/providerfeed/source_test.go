@@ -109,6 +109,26 @@ func TestWhatARepeatedRequestCreates(t *testing.T) {
 	}
 }
 
+func TestTableHasItsMethodOnce(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ name, body, response, want string }{
+		{"POST /rpc pay", `{"jsonrpc": "2.0", "method": "pay"}`, `{"result": "ch_1"}`, "POST /rpc pay"},
+		{"POST /graphql Buy", `{"query": "mutation Buy { pay { id } }"}`, `{"data": {"pay": {"id": "ch_1"}}}`, "POST /graphql pay"},
+		{"POST / PutItem", `{}`, `{"id": "ch_1"}`, "POST / PutItem"},
+	} {
+		all := []proxy.Transcript{{
+			Logged: proxy.Logged{Link: proxy.Link{To: 1}, Name: c.name},
+			Input:  fmt.Appendf(nil, "POST %s HTTP/1.1\r\nContent-Length: %d\r\n\r\n%s", strings.Fields(c.name)[1], len(c.body), c.body),
+			Output: []byte("HTTP/1.1 200 OK\r\n\r\n" + c.response),
+		}}
+		roles := history.Roles{{Name: "web", Count: 1}, {Name: "bank", Count: 1}}
+		objects := providerfeed.New(roles, func() []proxy.Transcript { return all }).Unfollowed()
+		if len(objects) != 1 || objects[0].Route != "web → bank: "+c.want {
+			t.Errorf("%s: got %+v", c.name, objects)
+		}
+	}
+}
+
 func TestWhatTakesAChargeBack(t *testing.T) {
 	t.Parallel()
 	const first, second = `without "id":"ch_1"`, `without "id":"ch_2"`

@@ -168,7 +168,7 @@ func (c *Catalog) countWordsAfter(prefix string) int {
 }
 
 func mayBeValue(prefix, segment string) bool {
-	if segment == "" || segment == "*" {
+	if segment == "" || segment == "*" || strings.HasSuffix(prefix, trpcPrefix) {
 		return false
 	}
 	isInPath := strings.Contains(prefix, " /")
@@ -191,7 +191,7 @@ func maxWordsAfter(prefix string) int {
 func mayEndWithValue(r Request) bool {
 	switch r.Protocol {
 	case HTTP:
-		return strings.Count(r.Name, " ") == 1 // an operation of AWS follows a second space
+		return strings.Count(r.Name, " ") == 1 // an operation follows a second space
 	case AMQP, NATS:
 		return endsWithSubject(r.Name)
 	case Redis:

@@ -27,6 +27,8 @@ type httpCall struct {
 type httpPost struct {
 	request Request
 	aws     awsCall
+	mayCall bool   // it sends JSON to a usual endpoint of GraphQL or JSON-RPC
+	body    []byte // only with mayCall
 }
 
 func (d *httpDecoder) readClient(c *cursor) bool {
@@ -70,16 +72,24 @@ func (d *httpDecoder) report(c *cursor, r Request) {
 // nameCall takes the piece of a POST that was just read, and reports the request once its name is known.
 func (d *httpDecoder) nameCall(c *cursor, piece []byte, isOfHeaders bool) {
 	m := &d.request
-	aws := &d.unnamed.aws
-	if !isOfHeaders {
-		aws.noteBody(piece)
-	} else if m.line.isComplete {
+	post := d.unnamed
+	switch {
+	case !isOfHeaders && post.mayCall:
+		post.body = appendUpTo(post.body, piece, maxCallSize)
+	case !isOfHeaders:
+		post.aws.noteBody(piece)
+	case m.line.isComplete:
 		name, value, _ := strings.Cut(string(m.line.text), ":")
-		aws.noteHeader(strings.ToLower(name), strings.TrimSpace(value))
+		name = strings.ToLower(name)
+		post.aws.noteHeader(name, strings.TrimSpace(value))
+		if name == "content-type" {
+			post.mayCall = strings.Contains(value, "json") && isCallEndpoint(post.request.Name)
+		}
 	}
-	awaitsForm := m.part == httpBody && aws.needsBody() && !m.hasExpect
-	if m.part != httpHeaders && !awaitsForm {
-		d.report(c, aws.rename(d.unnamed.request))
+	awaitsCall := post.mayCall && post.aws.operation == "" && m.remaining <= maxCallSize
+	awaitsBody := m.part == httpBody && (awaitsCall || post.aws.needsBody()) && !m.hasExpect
+	if m.part != httpHeaders && !awaitsBody {
+		d.report(c, post.aws.rename(withCall(post.request, post.body)))
 		d.unnamed = nil
 	}
 }
@@ -132,7 +142,7 @@ func httpRequest(method, target string) Request {
 	}
 	_, query, _ := strings.Cut(target, "?")
 	isRead := method == "GET" || method == "HEAD" || method == "OPTIONS"
-	return Request{Name: method + " " + maskPath(path), IsRead: isRead, sent: method + " " + path, query: query}
+	return Request{Name: method + " " + maskPath(withoutBatch(path)), IsRead: isRead, sent: method + " " + path, query: query}
 }
 
 func httpStatus(code string) Status {
@@ -295,8 +305,11 @@ func (m *httpMessage) noteHeader(line []byte) bool {
 	return true
 }
 
-// Route returns the name of an HTTP request, and whether it only reads.
-func Route(method, target string) (name string, isRead bool) {
+// Route returns the name of an HTTP request, and whether it only reads. The body may be nil; it names a call of GraphQL or JSON-RPC.
+func Route(method, target string, body []byte) (name string, isRead bool) {
 	r := httpRequest(method, target)
+	if method == "POST" {
+		r = withCall(r, body)
+	}
 	return shorten(r.Name), r.IsRead
 }

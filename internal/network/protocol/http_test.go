@@ -30,6 +30,10 @@ func httpScripts() scripts {
 			request("POST / SendEmail", form("Authorization: AWS4-HMAC-SHA256 a", "Action=SendEmail&Version=1")),
 			request("POST /", form("X-Amz-Date: 1", "Action=a+secret")), request("POST /", form("Accept: */*", "Action=Secret")),
 		},
+		"calls": {
+			request("POST /graphql Pay", jsonPost("/graphql", "", `{"query": "mutation Pay { pay }"}`)),
+			request("POST / pay", jsonPost("/", "", `{"jsonrpc": "2.0", "method": "pay"}`)), get,
+		},
 		"upgrade to HTTP/2": {
 			request("GET /plans", "GET /plans HTTP/1.1\r\nUpgrade: h2c\r\n\r\n"),
 			pushed("HTTP/1.1 101 Switching\r\n\r\n" + frame(4, 0, 0, "")), reply(1, frame(1, 5, 1, "\x88")), sent(preface + frame(4, 0, 0, "")),

@@ -14,8 +14,14 @@ const (
 	segmentSeparators = "/:"
 )
 
-// Matches reports whether the pattern matches the whole name. In a pattern, * matches any text.
+// Matches reports whether the pattern matches the whole name. In a pattern, * matches any text. A pattern may omit the operation of a
+// POST, so "POST /graphql" matches "POST /graphql PlaceOrder".
 func Matches(pattern, name string) bool {
+	hasOperation := strings.HasPrefix(name, "POST /") && strings.Count(name, " ") > 1
+	return matchesWhole(pattern, name) || hasOperation && matchesWhole(pattern, name[:strings.LastIndexByte(name, ' ')])
+}
+
+func matchesWhole(pattern, name string) bool {
 	part, pattern, hasStar := strings.Cut(pattern, "*")
 	if !hasStar {
 		return part == name

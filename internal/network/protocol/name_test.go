@@ -49,6 +49,8 @@ func TestNamesOfPaths(t *testing.T) {
 		PUT /blobs/deadbeef/QWxhZGRpbg/caf%C3%A9 => PUT /blobs/*/*/*
 		POST /v1/jobs/17:cancel => POST /v1/jobs/*:cancel
 		POST /twirp/shop.Cart/AddItem => POST /twirp/shop.Cart/AddItem
+		POST /trpc/order.create?batch=1 => POST /trpc/order.create
+		GET /api/trpc/user.byId,post.list?batch=1 => GET /api/trpc/user.byId (read)
 		POST /rpc/GetUserByID => POST /rpc/GetUserByID
 		PUT `+strings.Repeat("/long", 30)+` => PUT `+strings.Repeat("/long", 19)+`*`)
 }
@@ -80,6 +82,8 @@ func TestNamesOfStatements(t *testing.T) {
 	checkNames(t, postgresQuery, `
 		/* a /* b */ DROP */ insert into "tenant"."Credits" values (1) on conflict do update set a = 1 => INSERT INTO Credits
 		UPDATE ONLY Events_2024_01 SET a = 1 => UPDATE events_*
+		UPDATE tenant_1736500000123.accounts SET a = 1 => UPDATE accounts
+		SELECT a FROM "t_9f3ab2c1"."accounts" FOR UPDATE => SELECT FROM accounts FOR UPDATE
 		DELETE FROM oauth2_grants => DELETE FROM oauth2_grants
 		SELECT extract(day FROM at), a IS DISTINCT FROM b, (SELECT 1 FROM other) FROM jobs => SELECT FROM jobs (read)
 		SELECT count(*), CAST(a AS numeric(5)), b::varchar(5) FROM (SELECT * FROM jobs) j => SELECT FROM jobs (read)
@@ -107,6 +111,7 @@ func TestNamesOfStatements(t *testing.T) {
 		secret => query`)
 	checkNames(t, mysqlQuery, `
 		INSERT IGNORE `+"`shop`.`Orders`"+` VALUES ("secret") => INSERT INTO Orders
+		UPDATE tenant_1736500000123.accounts SET a = 1 => UPDATE accounts
 		DELETE j FROM jobs j => DELETE FROM jobs
 		SELECT "secret", trim("secret" FROM "secret") FROM "shop"."jobs" WHERE a IN ("secret") => SELECT FROM jobs (read)
 		INSERT INTO "credits" ("a") VALUES ("secret") => INSERT INTO credits

@@ -44,7 +44,7 @@ func Of(status int, location string, body []byte) Shape {
 	}
 	s := Shape{Class: status / 100 * 100}
 	if s.Class == http.StatusMultipleChoices {
-		s.Location, _ = protocol.Route("GET", location)
+		s.Location, _ = protocol.Route("GET", location, nil)
 		s.HasError = strings.Contains(location, "?error") || strings.Contains(location, "&error")
 		return s
 	}
