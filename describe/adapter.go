@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/describe/internal/request"
 )
 
 const (
@@ -39,7 +40,7 @@ func newAdapter(compiled *service, timeout time.Duration) *adapter {
 		starter:            starter{session: s, containers: &containerStates{byDisk: map[string]*containerState{}}},
 		leaderFinder:       leaderFinder{s},
 		maintainer:         maintainer{s},
-		applicationAdapter: applicationAdapter{s, &rows.pager.writes},
+		applicationAdapter: applicationAdapter{s, &rows.pager.writes, &request.Baseline{}},
 		auditor:            auditor{s, rows.pager},
 		driverRunner:       driverRunner{s},
 		logAdapter:         logAdapter{s},

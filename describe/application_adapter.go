@@ -24,6 +24,7 @@ type applicationAdapter struct {
 	*session
 
 	attempts *atomic.Int64 // each may explain a page of a list
+	baseline *request.Baseline
 }
 
 var _ application.Server = (*adapter)(nil)
@@ -177,6 +178,9 @@ func (a applicationAdapter) performSteps(ctx context.Context, n cluster.NodeConf
 		if len(p.seen.Steps) == p.step { // the login has failed
 			announce(v.WithClient(from.client.Number()))
 		}
+		if !o.IsRead {
+			got = a.judge(got, c, p)
+		}
 		if isCued {
 			c.Cue.After(got.Result, fmt.Sprint(p.seen.Steps[p.step]))
 		}
@@ -200,6 +204,21 @@ func (a applicationAdapter) performSteps(ctx context.Context, n cluster.NodeConf
 		load.AnsweredBy(ctx, reached[len(reached)-1])
 	}
 	return result
+}
+
+// judge finds an error in a response with the status of a success. It counts as a server error, unless the application may have a reason
+// of its own: the error is usual, or the step repeats or races with another one. In the warm-up, the application may still be starting.
+func (a applicationAdapter) judge(got request.Response, c application.Call, p *progress) request.Response {
+	if !got.IsOK() {
+		return got
+	}
+	got, isUsual := a.baseline.Judge(got, each.Map(p.seen.Steps, func(s seenStep) string { return s.Request }))
+	if got.IsOK() && p.step+1 == len(a.requests.operations[c.Name].steps) {
+		a.state.hasAcknowledged.Store(true)
+	}
+	mayBeRefusal := isUsual || len(p.seen.Attempts) > 0 || c.Cue != nil
+	got.Result.Mismatch = !got.IsOK() && mayBeRefusal && a.state.hasAcknowledged.Load()
+	return got
 }
 
 // withSeeds sets the seeds for a step or a value of an operation. They stay odd, and so are never 0.

@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"chaosctl/cluster"
 	"chaosctl/describe/internal/expand"
@@ -13,6 +14,8 @@ import (
 
 // clusterState holds the values and sessions of one cluster. It is safe for concurrent use.
 type clusterState struct {
+	hasAcknowledged atomic.Bool // an operation that changes something
+
 	mu        sync.Mutex     // guards the fields below
 	values    map[string]any // that setup has saved
 	clients   *login.Pool
@@ -47,6 +50,7 @@ func newClusterState() *clusterState {
 func (s *clusterState) reset() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.hasAcknowledged.Store(false)
 	s.values = map[string]any{}
 	s.clients = login.NewPool()
 	s.postponed = map[int]postponedStart{}
