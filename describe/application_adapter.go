@@ -213,11 +213,10 @@ func (a applicationAdapter) judge(got request.Response, c application.Call, p *p
 		return got
 	}
 	got, isUsual := a.baseline.Judge(got, each.Map(p.seen.Steps, func(s seenStep) string { return s.Request }))
-	if got.IsOK() && p.step+1 == len(a.requests.operations[c.Name].steps) {
-		a.state.hasAcknowledged.Store(true)
-	}
+	isLastStep := p.step+1 == len(a.requests.operations[c.Name].steps)
+	isWarm := a.state.isWarm(got.IsOK() && isLastStep)
 	mayBeRefusal := isUsual || len(p.seen.Attempts) > 0 || c.Cue != nil
-	got.Result.Mismatch = !got.IsOK() && mayBeRefusal && a.state.hasAcknowledged.Load()
+	got.Result.Mismatch = !got.IsOK() && mayBeRefusal && isWarm
 	return got
 }
 

@@ -5,7 +5,7 @@ import (
 	"os/exec"
 	"slices"
 	"sync"
-	"sync/atomic"
+	"time"
 
 	"chaosctl/cluster"
 	"chaosctl/describe/internal/expand"
@@ -14,13 +14,12 @@ import (
 
 // clusterState holds the values and sessions of one cluster. It is safe for concurrent use.
 type clusterState struct {
-	hasAcknowledged atomic.Bool // an operation that changes something
-
 	mu        sync.Mutex     // guards the fields below
 	values    map[string]any // that setup has saved
 	clients   *login.Pool
 	postponed map[int]postponedStart // by node
 	inits     map[int]initState      // by node
+	warmAt    time.Time              // see isWarm; zero before the first response
 
 	confinement cluster.Confinement // nil in a lab without one; it precedes the reset for its cluster
 }
@@ -50,7 +49,7 @@ func newClusterState() *clusterState {
 func (s *clusterState) reset() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.hasAcknowledged.Store(false)
+	s.warmAt = time.Time{}
 	s.values = map[string]any{}
 	s.clients = login.NewPool()
 	s.postponed = map[int]postponedStart{}
@@ -96,6 +95,20 @@ func (s *clusterState) addValues(v expand.Variables) expand.Variables {
 		return v
 	}
 	return v.WithSaved(s.values)
+}
+
+// isWarm takes a response to a change, and reports whether the application has started: it has acknowledged an operation, or has
+// responded for long enough. Errors then end the warm-up with their message.
+func (s *clusterState) isWarm(isAcknowledged bool) bool {
+	const longestStart = 10 * time.Second
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if isAcknowledged {
+		s.warmAt = time.Now()
+	} else if s.warmAt.IsZero() {
+		s.warmAt = time.Now().Add(longestStart)
+	}
+	return !time.Now().Before(s.warmAt)
 }
 
 func (s *clusterState) initOf(node int) initState {

@@ -33,6 +33,7 @@ func TestCompare(t *testing.T) {
 		"mask of one value": {first: at("a → b: POST /orders/*"), second: at("a → b: POST /orders/*/refund"), want: failure.OtherRequest},
 		"mask of one part":  {first: at("a → b: SET order:*"), second: at("a → b: SET order:*:paid"), want: failure.OtherRequest},
 		"operation of AWS":  {first: at("a → b: POST /"), second: at("a → b: POST / PutItem"), want: failure.Clearer, reverse: failure.Vaguer},
+		"procedure of tRPC": {first: at("a → b: GET /trpc/*"), second: at("a → b: GET /trpc/a.b"), want: failure.Clearer, reverse: failure.Vaguer},
 		"longer statement":  {first: at("a → b: SELECT FROM t"), second: at("a → b: SELECT FROM t FOR UPDATE"), want: failure.OtherRequest},
 		"other link":        {first: at("a → b: *"), second: at("c → b: COMMIT"), want: failure.OtherRequest},
 		"sender of a request": {
