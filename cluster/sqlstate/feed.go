@@ -10,6 +10,12 @@ import (
 	"chaosctl/cluster/feed"
 )
 
+// logPrefix begins the name of each object that chaosctl creates in a database.
+const logPrefix = "chaosctl_log"
+
+// stepTimeout bounds one reading.
+const stepTimeout = 5 * time.Second
+
 // feedName is the schema or database of a Feed. It also begins the names of its triggers.
 const feedName = logPrefix + "_rows"
 
@@ -25,7 +31,7 @@ type Feed struct {
 	tables    []fedTable // The log names a table by its position here.
 	except    []string
 	roles     map[int]string
-	catalog   Catalog
+	catalog   catalog
 	// initial has the schemas and databases that existed at the start.
 	initial map[string]bool
 	// isOpen is set once the tests may run. From then on, the Feed waits for no lock of the application.
@@ -66,7 +72,7 @@ type rowLog interface {
 func OpenFeed(ctx context.Context, servers []Server, except []string) (_ *Feed, err error) {
 	ctx, cancel := context.WithTimeout(ctx, installTimeout)
 	defer cancel()
-	f := &Feed{except: except, roles: map[int]string{}, initial: map[string]bool{}}
+	f := &Feed{catalog: catalog{}, except: except, roles: map[int]string{}, initial: map[string]bool{}}
 	defer func() {
 		if err != nil {
 			f.Close()

@@ -19,6 +19,10 @@ type mysqlRowLog struct {
 	transactional, plain string
 }
 
+type mysqlTable struct{ database, name string }
+
+func (t mysqlTable) quoted(d dialect) string { return d.quote(t.database) + "." + d.quote(t.name) }
+
 // mysqlInstallers is the number of sessions that create triggers, each of which waits for a sync.
 const mysqlInstallers = 8
 

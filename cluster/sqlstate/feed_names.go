@@ -113,3 +113,26 @@ func (t *Table) leaveOut(object Object, name string, except []string) (isWhole b
 	})
 	return object.Matches(except) || renamed.Matches(except)
 }
+
+// catalog gives each table a name that no other table has. A table keeps its name, even if another database later gets one with that name.
+type catalog map[Object]string
+
+// name adds the tables that the catalog lacks, and returns the names of all. roleOf returns the role of a node.
+func (c catalog) name(tables []Object, roleOf func(node int) string) map[Object]string {
+	tables = slices.DeleteFunc(tables, func(t Object) bool { return c[t] != "" })
+	namesakes := map[string][]Object{}
+	for _, t := range slices.AppendSeq(slices.Clone(tables), maps.Keys(c)) {
+		namesakes[t.Table] = append(namesakes[t.Table], t)
+	}
+	for _, t := range tables {
+		parts := []string{t.Table}
+		if len(namesakes[t.Table]) > 1 {
+			parts = []string{t.Database, t.Table}
+		}
+		if slices.ContainsFunc(namesakes[t.Table], func(other Object) bool { return other != t && other.Database == t.Database }) {
+			parts = []string{roleOf(t.Node), t.Database, t.Table}
+		}
+		c[t] = strings.Join(parts, ".")
+	}
+	return c
+}

@@ -50,7 +50,7 @@ func (n naming) learn(messages ...[]byte) {
 }
 
 func (n naming) describe(x *exchange) *Call {
-	route, isRead := protocol.Route(x.request.Method, x.request.RequestURI)
+	route, isRead := protocol.Route(x.request.Method, x.request.RequestURI, x.body)
 	c := &Call{Exchange: x, IsRead: isRead}
 	segments, sent := strings.Split(route, "/"), strings.Split(x.request.URL.Path, "/")
 	for i := 1; i < min(len(segments), len(sent)); i++ {
