@@ -29,7 +29,7 @@ func (s Shard) withCutoff(ctx context.Context) (context.Context, context.CancelF
 
 // margin is whole for the tries without which there is no verdict. A sweep ends in time by itself, and then only reads its data back.
 func (s Shard) margin() time.Duration {
-	if s.SeedLoss || s.Purpose != "" || s.Sweep != nil || s.Campaign.Search.Calls != "" {
+	if s.SeedLoss || s.Purpose != "" || s.Sweep != nil {
 		return cycle.Margin
 	}
 	return cycle.MarginOf(s.plan.Service.Roles, len(s.plan.Service.Operations) > 0, s.Campaign.MaxRecovery)

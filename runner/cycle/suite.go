@@ -160,6 +160,7 @@ func (c *cycle) recordSuite(found sweep.SuiteResult, unseen []string) {
 			found.Tries = h.Suite.Tries
 			found.Failed = h.Suite.Failed
 		}
+		h.Expectations.Control = h.Expectations.Control || c.plan.Sweep != nil && len(h.FaultWindows) == 0
 		h.Suite = new(secret.AllFields(c.plan.Redactor, found.Suite))
 	})
 }

@@ -43,6 +43,7 @@ func (s *sweepStage) RequestsSince(since time.Duration) (all []sweep.Request) {
 			Sent:    l.Sent.Sub(s.rec.started), IsOpen: l.Ended.IsZero() && l.Outcome == "", Keys: l.Keys,
 			IsOfWorker: !from.Serves && !isCalled[l.From], IsInTransaction: l.IsInTransaction || isEnvelope,
 			IsUnseen:    !l.IsRead && s.isUnseen(l.To),
+			IsAtQueue:   slices.Contains([]string{protocol.Redis, protocol.AMQP, protocol.NATS, protocol.Kafka}, entry.Protocol),
 			IsHandshake: l.IsHandshake, IsHTTP: entry.Protocol == protocol.HTTP, IsOneWay: entry.IsOneWay, Errors: entry.Errors.Names(),
 		}
 		if isLocal {

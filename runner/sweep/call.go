@@ -54,6 +54,7 @@ type calls struct {
 	// watched is the run whose late work the stage waits for.
 	watched *run
 	credit  time.Duration
+	strays  []stray
 
 	found SuiteResult
 }
@@ -61,12 +62,13 @@ type calls struct {
 // call is one of a test, with all its attempts.
 type call struct {
 	*suite.Call
-	// subject is nil if the recording lacks the call.
+	// If the script lacks the call, its subject has no recording, and its variant is empty.
 	subject *subject
 	variant *variant
+	entry   *entry
 	began   time.Duration
 
-	isUndisturbed, hasLostTurn bool
+	isUndisturbed, isSlow, hasLostTurn bool
 	// chain has the plans that have left no trace, so that the next one has followed in place of a retry.
 	chain []*plan
 	// response is the one for the test, once isAnswered is set.
@@ -162,9 +164,6 @@ func (c callClients) attempt(ctx context.Context, r *run) history.Operation {
 	if !own.isAcknowledged {
 		own.response = got
 		own.isAcknowledged = op.Outcome == history.OK
-	}
-	if own.variant == nil {
-		own.variant = c.calls.variantOf(own, r)
 	}
 	return op
 }

@@ -2,6 +2,7 @@ package sweep
 
 import (
 	"cmp"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -25,8 +26,9 @@ var (
 // evidence is what ties changes to the run of a call.
 //
 // A test has no keys of ours, and its later calls work on the rows of earlier ones. Suppose that POST /users has created user 17, and that
-// DELETE /users/17 removes that row just after its response. Both calls name the row. So the stage watches what follows the first call
-// of each variant, and a late change joins only a run whose variant makes such changes: the one that shares the most names with it.
+// DELETE /users/17 removes that row just after its response. Both calls name the row. So a late change joins only a run whose variant
+// makes such changes: the one that shares the most names with it. A change that no variant explains sends the calls that it names into a
+// slow run, in which the gate waits before and after the call. That shows which of them it follows.
 type evidence struct {
 	call  *call
 	index int
@@ -36,8 +38,11 @@ type evidence struct {
 	values []string
 	// created has those rows alone, and ids the stored numbers that are ids of its pass.
 	created, ids []string
+	// isOvertaken is set if later calls have changed its rows, as a test does that cleans up, or may have got its changes.
+	isOvertaken bool
 
-	trace, lateTrace []Request
+	trace      []Request
+	lastChange time.Duration
 }
 
 // adopt makes a new run one of the present call.
@@ -115,14 +120,27 @@ func (s *calls) attribute(all []sighting) {
 		var owner *run
 		if !c.IsOfTests {
 			if !slices.ContainsFunc(s.recent, func(r *run) bool { return r.shares(names[i]) > 0 }) {
+				c.IsIndirect = !c.ShowsReads // Other stores tell only which changes one reading has had.
 				names[i] = each.Unique(inTransaction[c.Transaction])
 			}
 			s.pass.lastChange = c.at
 			owner = s.give(c, names[i])
 		}
-		for _, t := range s.unjudged {
-			isItsRow := c.Action() != rows.Insert && (c.OldID == "" || t.names[rowName(c.Change.Change)])
-			t.isOvertaken = t.isOvertaken || isItsRow && (owner == nil || owner.call != t.call)
+		if c.Action() != rows.Insert && (owner != nil || c.IsOfTests || c.Action() == rows.Delete) {
+			s.noteOvertaken(c, owner)
+		}
+	}
+}
+
+// noteOvertaken marks the runs whose row another call or a fixture has changed. A truncation has no id, and concerns all.
+func (s *calls) noteOvertaken(c sighting, owner *run) {
+	name := rowName(c.Change.Change)
+	for _, r := range s.recent {
+		if (c.OldID == "" || r.names[name]) && (owner == nil || owner.call != r.call) {
+			r.isOvertaken = true
+			if r.call.entry != nil && r.call.isUndisturbed {
+				r.call.entry.IsOvertaken = true
+			}
 		}
 	}
 }
@@ -132,8 +150,8 @@ func (s *calls) best(names []string, mayOwn func(*run) bool) (owner *run) {
 	most := 1
 	for _, r := range s.recent {
 		if shared := r.shares(names); shared >= most && mayOwn(r) {
-			if owner != nil && owner.try != nil && shared == most && owner.call != r.call {
-				owner.try.isOvertaken = true
+			if owner != nil && shared == most && owner.call != r.call {
+				owner.isOvertaken = true
 			}
 			owner, most = r, shared
 		}
@@ -144,15 +162,17 @@ func (s *calls) best(names []string, mayOwn func(*run) bool) (owner *run) {
 // give returns the owner of a change, or nil.
 func (s *calls) give(c sighting, names []string) *run {
 	kind := c.Kind()
-	makesIt := func(r *run) bool { return r.call.variant != nil && r.call.variant.Late[kind] }
+	makesIt := func(r *run) bool { return r.call.variant.makes(c.Change) }
+	isLate := slices.ContainsFunc(slices.Collect(maps.Values(s.Variants)), func(v *variant) bool { return v.makes(c.Change) })
 	step := c.during
-	if step != nil && !c.IsOfWorker && (!s.IsLate[kind] || !step.call.IsRead && (step.shares(names) > 0 || step.usually(kind) > 0)) {
+	if step != nil && !c.IsOfWorker && (!isLate || !step.call.IsRead && (step.shares(names) > 0 || step.usually(kind) > 0)) {
 		// A node that serves may also finish or repair an earlier call meanwhile.
 		older := s.best(names, func(r *run) bool {
 			lacksIt := r.count(kind) < max(1, r.usually(kind))
 			return r.call != step.call && lacksIt && (makesIt(r) || s.isOpen(r) && (r.usually(kind) > 0 || step.usually(kind) == 0))
 		})
-		if older != nil && older.shares(names) > step.shares(names) {
+		isExpected := step.shares(names) > 0 && step.count(kind) < step.usually(kind) && c.Action() != rows.Insert
+		if older != nil && older.shares(names) > step.shares(names) && !isExpected {
 			return s.giveTo(older, c, names, true)
 		}
 		return s.giveTo(step, c, names, false)
@@ -163,16 +183,30 @@ func (s *calls) give(c sighting, names []string) *run {
 		owner = watched
 	}
 	owner = cmp.Or(owner, s.best(names, s.isOpen))
-	mayTeach := watched != nil && watched.call.isUndisturbed && !watched.call.IsRead && !s.pass.isLoud
-	if owner == nil && mayTeach && (!c.IsOfWorker || watched.shares(names) > 0 || s.pass.isSlow) {
+	if (owner == nil || owner == watched) && watched != nil && watched.call.isSlow && !watched.call.variant.Late[kind] {
 		owner = watched
 		s.learnLateKind(watched, kind)
 	}
-	if owner == nil {
-		s.noteUnowned(c, names)
-		return nil
+	if owner != nil {
+		return s.giveTo(owner, c, names, true)
 	}
-	return s.giveTo(owner, c, names, true)
+	s.IsUndivided[kind] = true
+	for _, d := range rows.Movements([]rows.Change{c.Change.Change}) {
+		s.ledger.unowned = append(s.ledger.unowned, movement{d, c.at})
+	}
+	s.strays = append(s.strays, stray{c, s.candidates(c, names)})
+	return nil
+}
+
+// makes reports whether a change may be late work of the variant. A store without transactions merges the changes of one reading, so
+// there only the table tells.
+func (v *variant) makes(c Change) bool {
+	for kind := range v.Late {
+		if kind == c.Kind() || kind.Table == c.Table && !c.ShowsReads {
+			return true
+		}
+	}
+	return false
 }
 
 func (r *run) count(kind rows.Kind) int {
@@ -190,13 +224,16 @@ func (r *run) usually(kind rows.Kind) int {
 func (s *calls) giveTo(r *run, c sighting, names []string, isLate bool) *run {
 	own := &c.Change.Change
 	*own = own.Marked(r.values)
-	own.IsIndirect = r.shares(names) == 0
-	own.IsLate = r.call.variant.Late[c.Kind()]
+	own.IsIndirect = own.IsIndirect || r.shares(names) == 0
+	own.IsLate = r.call.variant.makes(c.Change)
+	r.lastChange = c.at
 	switch name := rowName(*own); own.Action() {
 	case rows.Insert:
-		r.names[name] = true
-		r.names["id "+own.NewID] = true
-		r.created = append(r.created, name)
+		if !isLate || !own.IsIndirect {
+			r.names[name] = true
+			r.names["id "+own.NewID] = true
+			r.created = append(r.created, name)
+		}
 		s.pass.isID[own.NewID] = true
 	case rows.Delete:
 		if slices.Contains(r.created, name) { // Another call may use the name of a queue or a lock again.
@@ -213,53 +250,75 @@ func (s *calls) giveTo(r *run, c sighting, names []string, isLate bool) *run {
 	return r
 }
 
-// learnLateKind drops the references that have got such a change by chance, and those that have missed it.
+// learnLateKind drops the references that have missed such a change. The other variants that it has named need no slow run for it.
 func (s *calls) learnLateKind(of *run, kind rows.Kind) {
 	v := of.call.variant
-	if v.Late == nil {
-		v.Late = map[rows.Kind]bool{}
-	}
-	v.Late[kind] = true
+	v.Late = withKind(v.Late, kind)
 	s.IsLate[kind] = true
-	for _, r := range s.recent {
-		for i, c := range r.changes {
-			r.changes[i].IsLate = c.IsLate || r.call.variant == v && c.Kind() == kind
-		}
-	}
-	if !s.pass.isSlow {
-		return
+	for i, c := range of.changes {
+		of.changes[i].IsLate = c.IsLate || c.Kind() == kind
 	}
 	for _, o := range s.subjects {
 		o.baselines = nil
-		o.runs = slices.DeleteFunc(o.runs, func(r *run) bool {
-			isByChance := slices.ContainsFunc(r.changes, func(c rows.Change) bool { return c.Kind() == kind && c.IsIndirect && !c.IsLate })
-			return isByChance || s.Variants[o.Variant] == v && r.count(kind) == 0
-		})
+		o.runs = slices.DeleteFunc(o.runs, func(r *run) bool { return s.Variants[o.Variant] == v })
+	}
+	for _, other := range s.Variants {
+		delete(other.Asked, kind)
+		if other != v && len(other.Asked) == 0 && !s.HasInvariants {
+			other.Patience = 0
+		}
 	}
 }
 
-// noteUnowned asks for a slow run of the calls that a change names. That shows which of them it follows.
-func (s *calls) noteUnowned(c sighting, names []string) {
-	s.IsUndivided[c.Kind()] = true
-	for _, d := range rows.Movements([]rows.Change{c.Change.Change}) {
-		s.ledger.unowned = append(s.ledger.unowned, movement{d, c.at})
-	}
-	var asked []*variant
-	for range mostCandidates {
-		r := s.best(names, func(r *run) bool {
-			v := r.call.variant
-			return v != nil && !r.call.IsRead && !slices.Contains(asked, v) && v.Waited < min(c.at-r.ended, s.Limit)
-		})
+// stray is a change without an owner, and the calls that it may have followed.
+type stray struct {
+	sighting
+	candidates []*run
+}
+
+// candidates returns the newest calls that a change names. A node that serves mostly does such work just after the response, so one
+// candidate is enough for it. The next change names the next one, if that was wrong.
+func (s *calls) candidates(c sighting, names []string) (found []*run) {
+	most := 1 + (mostCandidates-1)*countIf(c.IsOfWorker)
+	for _, r := range slices.Backward(s.recent) {
+		v := r.call.variant
+		isRelated := !r.call.IsRead && (r.shares(names) > 0 || r == s.watched && !c.IsOfWorker)
 		switch {
-		case r == nil || !r.call.isUndisturbed:
-			return
-		case c.at-r.ended > s.Limit && len(asked) == 0:
-			s.IsSlow[c.Kind()] = true
-			return
+		case !isRelated:
+		case len(found) == most, len(v.Late) > 0 && c.at-r.ended < v.Waited:
+			return found
+		case v.Waited == 0 || !s.IsLate[c.Kind()] && v.Waited < min(c.at-r.ended, s.Limit):
+			found = append(found, r)
 		}
-		asked = append(asked, r.call.variant)
-		r.call.variant.Patience = max(r.call.variant.Patience, min(s.Limit, (c.at-r.ended).Truncate(idleWindow)+idleWindow))
 	}
+	return found
+}
+
+// askForSlowRuns gives a worker at least an idle window, because the wait for its next poll is chance.
+func (s *calls) askForSlowRuns() {
+	for _, c := range s.strays {
+		if slices.ContainsFunc(c.candidates, func(r *run) bool { return !r.call.isUndisturbed || r.call.variant.Late[c.Kind()] }) {
+			continue
+		}
+		for i, r := range c.candidates {
+			v := r.call.variant
+			if lag := c.at - r.ended; lag <= s.Limit {
+				v.Patience = max(v.Patience, min(s.Limit, 2*lag), mostCredit, idleWindow*time.Duration(countIf(c.IsOfWorker)))
+				v.Asked = withKind(v.Asked, c.Kind())
+			} else if i == 0 && !s.IsLate[c.Kind()] {
+				s.IsSlow[c.Kind()] = true
+			}
+		}
+	}
+	s.strays = nil
+}
+
+func withKind(set map[rows.Kind]bool, kind rows.Kind) map[rows.Kind]bool {
+	if set == nil {
+		set = map[rows.Kind]bool{}
+	}
+	set[kind] = true
+	return set
 }
 
 // quietSince returns the time of the last request or change since a time, apart from polls. A call of HTTP counts until it has ended.

@@ -2,6 +2,7 @@ package sweep
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -36,14 +37,16 @@ type pass struct {
 	// isFaultless is set if it may have no try, and trial if it may have only those of that one.
 	isFaultless bool
 	trial       *trial
-	// isSlow is set during a slow run, and wasSlow after one. The tests may then have timed out.
-	isSlow, wasSlow bool
+	// wasSlow is set once the gate has waited so long that a test may have timed out.
+	wasSlow bool
+	// isIdle says for the first pass whether nothing has followed the calls of a route.
+	isIdle map[string]bool
 
 	tries []*try
 	// A loud try has left something that a later call or a test may notice. lastLoud is the end of the last one that was no repeat.
 	isLoud               bool
 	lastLoud, lastChange time.Duration
-	lastWait, lastLinger time.Duration
+	lastLinger           time.Duration
 	hasAdvanced          bool
 }
 
@@ -55,11 +58,11 @@ func (s *calls) mayGoOn() bool {
 	if len(s.Script) == 0 {
 		return s.passes == 0
 	}
-	return len(s.due()) > 0 || s.Elapsed() < s.Until && (len(s.Judge.Trials) > 0 || s.awaitsSlowRun())
+	return len(s.due()) > 0 || s.Elapsed() < s.Until && (len(s.Judge.Trials) > 0 || s.awaitSlowRun(s.subjects))
 }
 
-func (s *calls) awaitsSlowRun() bool {
-	return slices.ContainsFunc(s.subjects, func(o *subject) bool { return s.Variants[o.Variant].Patience > s.Variants[o.Variant].Waited })
+func (s *calls) awaitSlowRun(subjects []*subject) bool {
+	return slices.ContainsFunc(subjects, func(o *subject) bool { return s.Variants[o.Variant].awaitsSlowRun() })
 }
 
 // step serves the present call, or begins a pass. It then waits for the next call, so that the tests rest while the stage judges.
@@ -89,12 +92,12 @@ func (s *calls) step(ctx context.Context) {
 // beginPass reports false if the next plans need new data.
 func (s *calls) beginPass(ctx context.Context) bool {
 	s.passes++
-	s.pass = &pass{began: s.Elapsed(), hasCome: map[int]bool{}, isID: map[string]bool{}}
+	s.pass = &pass{began: s.Elapsed(), hasCome: map[int]bool{}, isID: map[string]bool{}, isIdle: map[string]bool{}}
 	s.pass.isFaultless = s.passes == 2 && s.order != nil && s.order.RepeatsTests && !s.Judge.HasRepeated
 	s.chooseTrial()
 	due := s.due()
 	isUrgent := func(p *plan) bool { return s.isProof(p) || due[0].original == nil && p.rank[0] == due[0].rank[0] }
-	hasUse := slices.ContainsFunc(due, func(p *plan) bool { return isUrgent(p) && s.fitsAny(p, s.ahead()) }) || len(due) == 0 && s.awaitsSlowRun()
+	hasUse := slices.ContainsFunc(due, func(p *plan) bool { return isUrgent(p) && s.fitsAny(p, s.ahead()) }) || s.awaitSlowRun(s.ahead())
 	if s.passes > 1 && !hasUse && s.pass.trial == nil && !s.pass.isFaultless {
 		s.isSpent = true
 		return false
@@ -104,7 +107,7 @@ func (s *calls) beginPass(ctx context.Context) bool {
 }
 
 func (s *calls) receive(next *suite.Call) {
-	c := &call{Call: next, began: s.Elapsed()}
+	c := &call{Call: next, variant: &variant{}, began: s.Elapsed()}
 	if len(s.Script) == 0 && len(s.pass.recorded) == 0 {
 		s.notePolls(s.pass.began)
 	}
@@ -131,7 +134,7 @@ func (s *calls) needsRest() bool {
 		return !s.isSpent && s.Elapsed() < s.Until
 	}
 	isJudging := p.isFaultless || p.trial != nil || !p.isLoud && slices.ContainsFunc(p.tries, (*try).needsTest)
-	if p.cursor == 0 || s.Script[len(s.Script)-1].At-s.Script[p.cursor-1].At < worthEnding || isJudging && s.Elapsed() < s.Until {
+	if p.cursor == 0 || s.length()-s.Script[p.cursor-1].At < worthEnding || isJudging && s.Elapsed() < s.Until {
 		return true
 	}
 	ahead := s.ahead()
@@ -160,6 +163,7 @@ func (s *calls) endPass(ctx context.Context, result *suite.Tests) {
 			o.NeedsNewData = o.NeedsNewData || !p.hasCome[i] && !o.SuitsUsedData && !o.IsRead
 		}
 	}
+	s.askForSlowRuns()
 	s.noteUncovered()
 	s.planCalls()
 	switch {
@@ -169,6 +173,7 @@ func (s *calls) endPass(ctx context.Context, result *suite.Tests) {
 	default: // Not even new data brings their calls back, so their needs stay unmet.
 		hasRepeat := len(s.queue) > 0 && s.queue[0].original != nil
 		due := s.due()
+		s.Unrepeated = append(s.Unrepeated, s.openRepeats()...)
 		s.queue = slices.DeleteFunc(s.queue, func(p *plan) bool { return slices.Contains(due, p) && (p.original != nil) == hasRepeat })
 		s.Judge.Trials = s.Judge.Trials[countIf(p.trial != nil && len(s.Judge.Trials) > 0):]
 		for _, v := range s.Variants {
@@ -193,10 +198,11 @@ func (s *calls) endRecording(ctx context.Context, result suite.Tests) {
 		s.notePolls(since)
 	}
 	s.addToScript(s.pass.recorded)
+	s.askForSlowRuns()
 	s.noteUncovered()
 	s.planCalls()
 	s.waiveBroken(ctx)
-	isUnexplained := len(s.Uncovered) > 0 && !s.awaitsSlowRun()
+	isUnexplained := len(s.Uncovered) > 0 && !s.awaitSlowRun(s.subjects)
 	for _, o := range s.subjects {
 		if v := s.Variants[o.Variant]; !o.IsRead && (isUnexplained || s.HasInvariants) {
 			v.Patience = max(v.Patience, quietGap, idleWindow*time.Duration(countIf(isUnexplained)))
@@ -242,8 +248,9 @@ func (s *calls) serve(ctx context.Context) {
 		s.requeueChain(c)
 	}
 	c.Respond(c.response)
-	if r := s.ledger.latest; !c.IsRead && (c.variant.IsQuick || !c.variant.WasWatched && c.isUndisturbed) {
-		s.linger(ctx, r)
+	s.linger(ctx, s.ledger.latest)
+	if len(s.Script) > 0 {
+		s.askForSlowRuns()
 	}
 	s.settleReferences()
 }
@@ -252,9 +259,12 @@ func (s *calls) sendUndisturbed(ctx context.Context) {
 	c := s.present
 	o := c.subject
 	c.isUndisturbed = len(c.chain) == 0
-	isSlow := c.isUndisturbed && c.variant != nil && c.variant.Patience > c.variant.Waited && !s.pass.isLoud
-	if isSlow { // The work of the earlier calls must not count as its own.
-		s.idle(ctx, c.variant.Patience-(s.Elapsed()-max(s.pass.began, s.pass.lastWait))*time.Duration(countIf(s.isDrained())), nil)
+	if c.isUndisturbed && c.variant.awaitsSlowRun() && !s.pass.isLoud {
+		s.drain(ctx)
+		c.isSlow = true
+	}
+	if c.entry != nil && c.isUndisturbed && !s.pass.isLoud {
+		c.entry.IsOvertaken = false
 	}
 	s.TakeSources()
 	r := s.send(ctx, o, nil)
@@ -270,8 +280,9 @@ func (s *calls) sendUndisturbed(ctx context.Context) {
 	case !c.isAcknowledged && c.response.IsServerError() && len(s.tries) > 0 && s.isReady(o):
 		s.outlastErrors(ctx, r)
 	case c.response.Shape != o.Shape || !s.hasUsualRows(r, o):
+		c.isSlow = false
 		s.noteUnusual(r, o)
-	case isSlow:
+	case c.isSlow:
 		s.watchSlowly(ctx, r)
 		fallthrough
 	case c.isUndisturbed && (!s.pass.isLoud || !s.isReady(o) || s.awaitsWitness(o)):
@@ -279,9 +290,15 @@ func (s *calls) sendUndisturbed(ctx context.Context) {
 	}
 }
 
-// isDrained reports whether no changing call has followed the last slow run.
-func (s *calls) isDrained() bool {
-	return !slices.ContainsFunc(s.recent, func(r *run) bool { return !r.call.IsRead && r.began > s.pass.lastWait })
+// drain waits until no earlier call can have work left, which would count as that of a slow run.
+func (s *calls) drain(ctx context.Context) {
+	s.idle(ctx, s.Limit, func() bool {
+		return !slices.ContainsFunc(s.recent, func(r *run) bool {
+			v := r.call.variant
+			mayWork := v.awaitsSlowRun() || len(v.Late) > 0 && (s.lacksLateWork(r) || s.Elapsed()-r.lastChange < mostCredit)
+			return mayWork && s.Elapsed()-r.ended < max(v.Patience, v.Waited)
+		})
+	})
 }
 
 // hasUsualRows reports whether a run has changed the same tables in the same ways before its response.
@@ -331,67 +348,85 @@ func (s *calls) lacksLateWork(r *run) bool {
 	return len(s.absentWork(o, r)) > 0
 }
 
-// linger lets the work of a call pass before the next call begins.
+// linger lets the work that follows a call at once pass before the next call begins.
 func (s *calls) linger(ctx context.Context, r *run) {
+	c := r.call
+	route := fmt.Sprint(c.Route, c.response.Shape)
 	s.credit = min(mostCredit, s.credit+(s.Elapsed()-s.pass.lastLinger)/creditShare)
-	if began := s.Elapsed(); s.credit > 2*quietGap {
-		s.watch(ctx, r, s.credit, func() bool { return s.Elapsed()-s.quietSince(r.ended) >= quietGap })
-		s.credit -= s.Elapsed() - began
-		v := r.call.variant
-		v.WasWatched = true
-		v.IsQuick = v.IsQuick || len(r.lateTrace) > 0
+	began := s.Elapsed()
+	isQuiet := func() bool { return s.Elapsed()-s.quietSince(r.ended) >= quietGap }
+	switch {
+	case c.IsRead || s.credit < 2*quietGap:
+	case len(s.Script) == 0 && !s.pass.isIdle[route]:
+		s.watch(ctx, r, s.credit, isQuiet)
+		_, wasWatched := s.pass.isIdle[route]
+		s.pass.isIdle[route] = !wasWatched && s.quietSince(r.ended) == r.ended
+	case len(c.variant.Late) > 0 && c.variant.Lag < mostCredit && c.isAcknowledged:
+		s.watch(ctx, r, s.credit, func() bool { return !s.lacksLateWork(r) && isQuiet() })
 	}
+	s.credit -= s.Elapsed() - began
 	s.pass.lastLinger = s.Elapsed()
 }
 
-// watchSlowly keeps the response back for as long as a worker may need. The invariants then show whether they hold between two calls.
-func (s *calls) watchSlowly(ctx context.Context, r *run) {
-	v := r.call.variant
-	s.pass.isSlow = true
-	s.watch(ctx, r, v.Patience, nil)
-	s.watch(ctx, r, mostCredit, func() bool { return s.Elapsed()-s.quietSince(r.ended) >= quietGap })
-	s.pass.isSlow = false
-	s.pass.wasSlow = true
-	s.pass.hasAdvanced = true
-	s.pass.lastWait = s.Elapsed()
-	v.Waited = v.Patience
-	s.waiveBroken(ctx)
-	for _, o := range s.subjects {
-		if s.Variants[o.Variant] == v {
-			o.addLateTrace(r.lateTrace)
-		}
-	}
-}
-
-// watch takes the requests that follow an undisturbed run for its own, if some of them change anything.
 func (s *calls) watch(ctx context.Context, r *run, limit time.Duration, isOver func() bool) {
 	s.watched = r
 	s.idle(ctx, limit, isOver)
 	s.watched = nil
-	late := each.Filter(s.RequestsSince(r.began), func(q Request) bool { return (q.IsOfWorker || q.Sent > r.ended) && !q.IsHandshake })
-	isWork := func(q Request) bool { return q.isChange() && !slices.Contains(s.Polls, q.Request) }
-	if r.call.isUndisturbed && len(s.unjudged) == 0 && (r.lag > 0 || slices.ContainsFunc(late, isWork)) {
-		r.lateTrace = each.Filter(numbered(late), func(q Request) bool { return q.Nth == 1 })
+}
+
+// watchSlowly keeps the response back until the asked changes have come, or for as long as a worker may need. The requests of that time
+// are those of its late work. The invariants then show whether they hold between two calls.
+func (s *calls) watchSlowly(ctx context.Context, r *run) {
+	const lastGap = 5 * quietGap
+	v := r.call.variant
+	isQuiet := func() bool { return s.Elapsed()-s.quietSince(r.ended) >= lastGap }
+	s.watch(ctx, r, v.Patience, func() bool { return r.lag > 0 && len(v.Asked) == 0 && isQuiet() })
+	if r.lag > 0 {
+		s.watch(ctx, r, mostCredit, isQuiet)
 	}
+	s.pass.wasSlow = true
+	s.pass.hasAdvanced = true
+	r.call.isSlow = false
+	v.Waited = v.Patience
+	v.Asked = nil
+	v.Lag = r.lastChange - r.ended
+	late := each.Filter(numbered(s.RequestsSince(r.began)), func(q Request) bool {
+		return (q.IsOfWorker || q.Sent > r.ended) && !q.IsHandshake && (q.Nth == 1 || q.isChange() && !slices.Contains(s.Polls, q.unnumbered()))
+	})
+	if r.lag > 0 || slices.ContainsFunc(late, func(q Request) bool { return q.isChange() && !slices.Contains(s.Polls, q.unnumbered()) }) {
+		v.LateTrace = late
+	}
+	for _, o := range s.subjects {
+		o.points = nil
+		o.Unseen = o.Unseen || s.Variants[o.Variant] == v && slices.ContainsFunc(v.LateTrace, func(q Request) bool { return q.IsUnseen })
+		o.isUnseen = o.Unseen
+	}
+	s.waiveBroken(ctx)
+	s.planCalls()
+}
+
+func (s *calls) openRepeats() []string {
+	repeats := each.Filter(s.queue, func(p *plan) bool { return p.original != nil && len(p.original.verdict.damage) > 0 })
+	return each.Map(repeats, func(p *plan) string { return "the repeat of " + p.at.String() })
 }
 
 // finishCalls says what the stage has left to the next cluster, and what no pass has tested.
 func (s *calls) finishCalls() {
 	s.tests.Stop()
-	repeats := each.Filter(s.queue, func(p *plan) bool { return p.original != nil && len(p.original.verdict.damage) > 0 })
-	s.result.Left += len(repeats) + len(s.Judge.Trials) + countIf(s.awaitsSlowRun())
+	repeats := s.openRepeats()
+	s.result.Left += len(repeats) + len(s.Judge.Trials) + countIf(s.awaitSlowRun(s.subjects))
 	s.found.Recording = s.save()
 	s.found.Tries = each.Map(s.tries, (*try).summary)
 	s.found.NeedsNewData = s.Judge.NeedsNewData
 	s.found.Broken = s.Judge.Description
-	open := each.Map(repeats, func(p *plan) string { return "the repeat of " + p.at.String() })
+	open := slices.Concat(repeats, s.Unrepeated)
 	for _, q := range s.Uncovered {
 		open = append(open, point{Request: Request{Request: q}, Operation: "a worker"}.String())
 	}
 	if slices.ContainsFunc(s.Judge.Trials, func(t *trial) bool { return t.IsNeeded }) {
 		open = append(open, "which fault has broken a test")
 	}
-	if len(s.Script) == 0 && s.found.FirstRun == nil || s.awaitsSlowRun() {
+	if len(s.Script) == 0 && s.found.FirstRun == nil || s.awaitSlowRun(s.subjects) {
 		open = append(open, "the calls of the tests, whose recording is incomplete")
 		s.result.Rest = max(s.result.Rest, s.Elapsed())
 	}
@@ -400,6 +435,6 @@ func (s *calls) finishCalls() {
 	}
 	s.result.Untested = append(s.result.Untested, open...)
 	if len(open) > 0 && s.result.Left > 0 && len(s.Script) > 0 {
-		s.result.Rest = max(s.result.Rest, s.Script[len(s.Script)-1].At+s.Limit)
+		s.result.Rest = max(s.result.Rest, s.length()+s.Limit)
 	}
 }

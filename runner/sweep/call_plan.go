@@ -36,11 +36,13 @@ func (s *calls) pointsOf(o *subject) map[string]point {
 		return o.points
 	}
 	o.points = map[string]point{}
+	positions := map[string]int{} // The links take turns.
 	add := func(q Request, p point) {
 		q.Keys, q.Sent = nil, 0
 		p.Request = q
 		p.Operation = o.Name
-		p.Position = len(o.points)
+		p.Position = positions[q.From+q.To] + len(o.Trace)*countIf(q.IsOfWorker && q.IsAtQueue)
+		positions[q.From+q.To] += countIf(q.isChange())
 		if !o.Shape.HasError || q.isChange() {
 			p.Context = fmt.Sprint(o.Shape.HasError, p.Context)
 			o.points[p.place()] = p
@@ -58,7 +60,7 @@ func (s *calls) pointsOf(o *subject) map[string]point {
 			before = each.AppendNew(before, q.Name)
 		}
 	}
-	for _, q := range o.LateTrace {
+	for _, q := range s.Variants[o.Variant].LateTrace {
 		add(q, point{Context: "late", IsLate: true})
 	}
 	if !o.IsRead && len(before) > 0 {
@@ -168,8 +170,7 @@ func (s *calls) fits(p *plan, o *subject) bool {
 
 // isReady reports whether the undisturbed runs of a subject can judge a try in the present pass.
 func (s *calls) isReady(o *subject) bool {
-	v := s.Variants[o.Variant]
-	return len(o.runs) >= o.Wanted && v.Patience <= v.Waited && (s.passes == 1 || o.SuitsUsedData || o.IsRead)
+	return len(o.runs) >= o.Wanted && !s.Variants[o.Variant].awaitsSlowRun() && (s.passes == 1 || o.SuitsUsedData || o.IsRead)
 }
 
 // mayProve keeps the leftovers of earlier tries from failing a repeat. An undisturbed run must have shown that they do not matter, after
@@ -209,7 +210,7 @@ func (s *calls) fitsAny(p *plan, subjects []*subject) bool {
 }
 
 // choose returns the plan for the present call, or nil. A refusal that can leave no trace comes before the others, because the call can
-// then take another one. Fresh tries wait while a repeat lies ahead.
+// then take another one. Fresh tries wait while a repeat or a slow run lies ahead.
 func (s *calls) choose() *plan {
 	c := s.present
 	o := c.subject
@@ -221,11 +222,18 @@ func (s *calls) choose() *plan {
 	}
 	due := s.due()
 	fitting := each.Filter(due, func(p *plan) bool { return s.fits(p, o) && (len(c.chain) == 0 || !s.isProof(p) && !p.isAlone) })
-	if i := slices.IndexFunc(fitting, func(p *plan) bool { return s.isProof(p) && s.mayProve(p, o) }); i >= 0 {
+	needsNoHold := func(e entry) bool { return e.Subject == c.entry.Subject && !e.IsOvertaken }
+	i := slices.IndexFunc(fitting, func(p *plan) bool { return s.isProof(p) && s.mayProve(p, o) })
+	switch {
+	case i < 0:
+	case !c.entry.IsOvertaken || s.order == nil || s.length() > s.Limit || o.NeedsNewData || !slices.ContainsFunc(s.Script, needsNoHold):
 		return fitting[i]
+	default: // The next pass has a call at which the tests need not wait.
+		due = each.Without(due, each.Filter(fitting, s.isProof))
+		fitting = each.Intersect(fitting, due)
 	}
 	ahead := append(s.ahead(), o)
-	if len(fitting) == 0 || slices.ContainsFunc(due, func(p *plan) bool { return s.isProof(p) && s.fitsAny(p, ahead) }) {
+	if len(fitting) == 0 || s.awaitSlowRun(ahead) || slices.ContainsFunc(due, func(p *plan) bool { return s.isProof(p) && s.fitsAny(p, ahead) }) {
 		return nil
 	}
 	return fitting[max(0, slices.IndexFunc(fitting, func(p *plan) bool { return p.mayLeaveNoTrace && !p.isAlone }))]

@@ -32,6 +32,8 @@ type recording struct {
 	// Done has the plans that have left the queue, Met the needs that they have met, and Suspects those that await a repeat.
 	Done, Met []string
 	Suspects  map[string]carriedSuspect
+	// Unrepeated describes the suspects whose calls have not come again.
+	Unrepeated []string
 	// Uncovered has the changing requests of workers that no point has.
 	Uncovered []race.Request
 	// FaultyPasses counts those with a fresh try.
@@ -44,6 +46,8 @@ type entry struct {
 	Subject int
 	Form    string
 	At      time.Duration
+	// IsOvertaken is that of its last undisturbed run.
+	IsOvertaken bool
 }
 
 // recorded is the part of a subject that stands for the equal calls of a script.
@@ -53,8 +57,8 @@ type recorded struct {
 	Variant   string
 	Latency   time.Duration
 	Unseen    bool
-	// Trace has the requests that each run has caused before its response, and LateTrace those that some run has caused after it.
-	Trace, LateTrace []Request
+	// Trace has the requests that each run has caused before its response.
+	Trace []Request
 	// Kinds are those of the first run.
 	Kinds []rows.Kind
 	// IDs are the numbers that each run has stored, and that were ids of its own pass.
@@ -77,19 +81,26 @@ type recorded struct {
 
 // variant stands for the calls of a route with one shape of response and the same changing requests.
 type variant struct {
-	// Late has the kinds of change that follow its response. IsQuick is set if some work follows at once.
-	Late                map[rows.Kind]bool
-	IsQuick, WasWatched bool
-	// Waited is the longest time for which a slow run has watched it. It needs another one while Patience is longer.
+	// Late has the kinds of change that follow its response, and Lag the time until the last of them in its slow run.
+	Late map[rows.Kind]bool
+	Lag  time.Duration
+	// LateTrace has the requests that have followed the response.
+	LateTrace []Request
+	// It needs a slow run while its Patience is longer than the time that one has Waited. Asked has the kinds that it may make.
 	Waited, Patience time.Duration
+	Asked            map[rows.Kind]bool
 }
+
+func (v *variant) awaitsSlowRun() bool { return v.Patience > v.Waited }
 
 type carriedSuspect struct {
 	Damage        []rows.Difference
 	Hold          *race.Request
 	Confirmations int
-	IsOvertaken   bool
+	MustHold      bool
 }
+
+func (r *recording) length() time.Duration { return r.Script[len(r.Script)-1].At }
 
 func (s *calls) load(stored []byte) error {
 	s.recording = &recording{
@@ -137,7 +148,7 @@ func (s *calls) repeatCarried(p *plan, suspect carriedSuspect) {
 	repeat := *p
 	repeat.hold = suspect.Hold
 	repeat.confirmations = suspect.Confirmations
-	repeat.mustHold = suspect.IsOvertaken
+	repeat.mustHold = suspect.MustHold
 	repeat.original = &try{run: &run{}, plan: p, verdict: verdict{isJudged: true, kind: &kind{}, damage: suspect.Damage, repeats: mostRepeats}}
 	s.queue = slices.Insert(s.queue, 0, &repeat)
 }
@@ -160,7 +171,7 @@ func (s *calls) save() []byte {
 		if t := p.original; t == nil {
 			delete(isDone, p.key())
 		} else if len(t.verdict.damage) > 0 {
-			s.Suspects[p.key()] = carriedSuspect{t.verdict.damage, p.hold, p.confirmations, p.needsHold()}
+			s.Suspects[p.key()] = carriedSuspect{t.verdict.damage, p.hold, p.confirmations, p.mustHold}
 		}
 	}
 	s.Done = slices.Collect(maps.Keys(isDone))
@@ -186,17 +197,32 @@ func (s *calls) addSubject(r *recorded) *subject {
 	return o
 }
 
-// addToScript follows the first pass. Equal calls with equal changes share a subject, and so are each other's references.
+// addToScript follows the first pass. Equal calls with equal changes share a subject, and so are each other's references. A request or
+// a change that has ever come between two calls may have come during one by chance, and so tells no calls apart.
 func (s *calls) addToScript(runs []*run) {
+	between := each.Filter(s.RequestsSince(s.pass.began), func(q Request) bool {
+		return !slices.ContainsFunc(runs, func(r *run) bool { return r.began <= q.Sent && q.Sent <= r.ended })
+	})
+	isStray := each.Set(each.Map(between, Request.unnumbered))
 	positions := map[string]int{}
 	for _, r := range runs {
 		c := r.call
-		isRead := c.IsRead && rows.Learn([][]rows.Change{s.ledger.within(r, scope{1, true})}).IsEmpty()
-		name := s.variantName(c, r.trace)
-		signature := fmt.Sprint(name, c.Form, countKinds(s.ledger.within(r, scope{1, true})), rows.Movements(r.changes))
-		if isRead {
-			signature = fmt.Sprint(name, each.Unique(each.Map(r.trace, func(q Request) string { return q.Name })))
+		changes := each.Filter(r.changes, func(c rows.Change) bool { return !s.IsUndivided[c.Kind()] })
+		trace := each.Filter(r.trace, func(q Request) bool { return !isStray[q.unnumbered()] })
+		names := func(trace []Request) []string {
+			return each.Unique(each.Map(trace, func(q Request) string { return q.Name }))
 		}
+		name := fmt.Sprint(c.Route, c.response.Shape, names(each.Filter(trace, Request.isChange)))
+		signature := fmt.Sprint(name, c.Form, countKinds(changes), rows.Movements(changes))
+		isRead := c.IsRead && rows.Learn([][]rows.Change{changes}).IsEmpty()
+		if isRead {
+			r.trace = each.Filter(r.trace, func(q Request) bool { return q.IsRead || !isStray[q.unnumbered()] })
+			signature = fmt.Sprint(name, names(trace))
+		}
+		if s.Variants[name] == nil {
+			s.Variants[name] = &variant{}
+		}
+		c.variant = s.Variants[name]
 		if _, isKnown := positions[signature]; !isKnown {
 			positions[signature] = len(s.subjects)
 			s.Subjects = append(s.Subjects, &recorded{
@@ -207,7 +233,7 @@ func (s *calls) addToScript(runs []*run) {
 			})
 			s.addSubject(s.Subjects[len(s.Subjects)-1])
 		}
-		s.Script = append(s.Script, entry{Subject: positions[signature], Form: c.Form, At: r.began - runs[0].began})
+		s.Script = append(s.Script, entry{Subject: positions[signature], Form: c.Form, At: r.began - runs[0].began, IsOvertaken: r.isOvertaken})
 		s.join(s.subjects[positions[signature]], r)
 	}
 }
@@ -232,32 +258,7 @@ func (s *calls) join(o *subject, r *run) {
 	o.Latency = max(o.Latency, new(r.last()).Latency())
 	o.IDs = each.Intersect(o.IDs, r.ids)
 	o.Trace = each.Filter(o.Trace, func(q Request) bool { return slices.ContainsFunc(r.trace, q.isLike) })
-	o.addLateTrace(r.lateTrace)
-}
-
-func (o *subject) addLateTrace(trace []Request) {
-	for _, q := range trace {
-		if !slices.ContainsFunc(slices.Concat(o.Trace, o.LateTrace), q.isLike) {
-			o.LateTrace = append(o.LateTrace, q)
-			o.Unseen = o.Unseen || q.IsUnseen
-		}
-	}
-	o.isUnseen = o.Unseen
 	o.points = nil
-}
-
-func (s *calls) variantName(c *call, trace []Request) string {
-	changes := each.Map(each.Filter(trace, Request.isChange), func(q Request) string { return q.Name })
-	return fmt.Sprint(c.Route, c.response.Shape, each.Unique(changes))
-}
-
-// variantOf follows the response to a call of the first pass, or to one that the script lacks.
-func (s *calls) variantOf(c *call, r *run) *variant {
-	name := s.variantName(c, s.promptTrace(r.began))
-	if s.Variants[name] == nil {
-		s.Variants[name] = &variant{}
-	}
-	return s.Variants[name]
 }
 
 // promptTrace returns the requests of the serving nodes since a time.
@@ -284,9 +285,11 @@ func (s *calls) align(c *call) *subject {
 		if last < 0 || !c.IsRead {
 			return nil
 		}
-		return s.subjects[s.Script[last].Subject]
+		c.entry = &s.Script[last]
+		return s.subjects[c.entry.Subject]
 	}
 	p.hasCome[found] = true
+	c.entry = &s.Script[found]
 	o := s.subjects[s.Script[found].Subject]
 	if !c.IsRead {
 		isChange := func(e entry) bool { return !s.subjects[e.Subject].IsRead }

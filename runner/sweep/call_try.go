@@ -21,6 +21,8 @@ const (
 	mostMisses = 3
 	// valueRuns are the references that a wrong value needs. With fewer, one that is drawn from a few may look like a constant.
 	valueRuns = 6
+	// longestLease outlasts the time after which common queues give the job of a silent worker to another one.
+	longestLease = 70 * time.Second
 	// refused is the difference of a call that has left nothing, and cannot be repeated.
 	refused rows.How = "is refused"
 )
@@ -29,9 +31,9 @@ const (
 type callTry struct {
 	// wasDone is set if the failed attempt has done all its work, so that only the retry of the gate can have done more.
 	wasDone bool
-	// isOvertaken is set if later calls have changed its rows before it was judged, as a test does that cleans up.
-	isOvertaken, wasHeld bool
-	differs              bool
+	// wasHeld is set if the tests have waited while it aged, and differs if it has had any difference at once.
+	wasHeld bool
+	differs bool
 	// outage is a later call that has got only server errors after it.
 	outage *run
 	// delay is how much longer than usual the call has taken, and hasUsedUpID is set if it has repeated an insert.
@@ -39,8 +41,12 @@ type callTry struct {
 	hasUsedUpID bool
 }
 
-// needsHold reports whether the tests must wait while a proof ages. A repair could otherwise find its rows gone.
-func (p *plan) needsHold() bool { return p.mustHold || p.original != nil && p.original.isOvertaken }
+// mayAwaitLease reports whether a fault hits a worker at its queue, which may then keep the job until its lease ends.
+func (p *plan) mayAwaitLease() bool { return p.at.Context != "" && p.at.IsOfWorker && p.at.IsAtQueue }
+
+func (s *stage) awaitsLease(ctx context.Context, t *try, age time.Duration) bool {
+	return t.plan.mayAwaitLease() && age < s.Limit+longestLease && s.fails(s.examine(ctx, t, true))
+}
 
 // tryCall runs a plan at the present call.
 func (s *calls) tryCall(ctx context.Context, p *plan) {
@@ -69,7 +75,7 @@ func (s *calls) tryCall(ctx context.Context, p *plan) {
 	if t.wasDone || !c.isAcknowledged || p.isLate || t.differs {
 		s.noteLoud(p)
 	}
-	if s.isProof(p) && (p.needsHold() || s.order == nil || !t.isAcknowledged() && t.race == nil) {
+	if s.isProof(p) && (p.mustHold || c.entry.IsOvertaken || s.order == nil || !t.isAcknowledged() && t.race == nil) {
 		s.hold(ctx, t)
 	}
 	s.isSpent = s.isSpent || !c.isAcknowledged && c.response.IsServerError() && t.isRefused()
@@ -82,7 +88,7 @@ func (s *calls) noteLoud(p *plan) {
 	}
 }
 
-// hold keeps the tests waiting until a try has been repaired or judged.
+// hold keeps the tests waiting until a proof has been repaired or judged. A repair could otherwise find its rows gone.
 func (s *calls) hold(ctx context.Context, t *try) {
 	t.wasHeld = true
 	for s.goesOn(ctx) && slices.Contains(s.unjudged, t) && s.fails(s.examine(ctx, t, true)) {
@@ -111,7 +117,7 @@ func (s *calls) awaitHit(ctx context.Context, t *try, active Injection) {
 		t.allowed = s.alike(t.call)
 	}
 	v := t.call.variant
-	if t.isAcknowledged() && (t.plan.isLate || v.IsQuick) {
+	if t.isAcknowledged() && (t.plan.isLate || len(v.LateTrace) > 0 && v.Lag < mostCredit) {
 		s.watch(ctx, t.run, max(mostCredit, v.Waited), func() bool { return active.HasHit() || wait.IsClosed(active.Healed()) })
 	}
 }

@@ -236,7 +236,7 @@ func (o *Order) plansAt(p point, patience time.Duration) (plans []*plan) {
 		if !EndsCaller(f) {
 			f = withParams(f, map[string]any{"for": max(faultTime, patience)})
 		}
-		if p.Context != "" && c.Target == fault.OnHTTPRequest && !p.IsOfWorker { // A worker would use up the attempts of its job.
+		if p.Context != "" && c.Target == fault.OnHTTPRequest && !p.IsLate { // A worker would use up the attempts of its job.
 			f = withParams(f, map[string]any{"count": sdkAttempts})
 		}
 		target := fmt.Sprintf("%s%s → %s: %s: %s", profile.RequestPrefix, p.From, p.To, p.Name, c.Name)
@@ -251,7 +251,7 @@ func (o *Order) plansAt(p point, patience time.Duration) (plans []*plan) {
 		plans = append(plans, &plan{
 			Round: Round{Operation: p.Operation, Fault: f, Position: -1}, target: target, need: need, isLate: p.IsLate,
 			at: p, mayLeaveNoTrace: p.IsFirst && (!p.isChange() || c.Target == fault.OnFallibleRequest) && !EndsCaller(f),
-			rank: [...]int{c.tier, countIf(p.IsLate), countIf(p.Nth > mostEqual), p.Position, i},
+			rank: [...]int{c.tier, countIf(p.IsLate && p.Context == ""), countIf(p.Nth > mostEqual), p.Position, i},
 		})
 	}
 	return plans

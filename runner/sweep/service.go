@@ -141,6 +141,9 @@ type Request struct {
 	// IsUnseen is set if it goes to a role whose data is not compared, although an invariant may depend on that.
 	IsUnseen bool
 
+	// IsAtQueue is set if it goes to Redis or to a broker.
+	IsAtQueue bool
+
 	IsHandshake, IsHTTP, IsOneWay bool
 	// Errors are those that a real server can give it.
 	Errors []string

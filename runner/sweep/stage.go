@@ -203,7 +203,7 @@ func (s *stage) quietTime() time.Duration {
 	var lag time.Duration
 	if s.calls != nil {
 		for _, v := range s.calls.Variants {
-			lag = max(lag, v.Waited/2)
+			lag = max(lag, v.Lag)
 		}
 	}
 	for _, o := range s.subjects {

@@ -69,9 +69,9 @@ func (s *stage) review(ctx context.Context) {
 		age := s.Elapsed() - s.ledger.turnOf(t.run)
 		switch {
 		case !s.goesOn(ctx), !slices.Contains(s.unjudged, t), s.Elapsed() < t.verdict.notBefore:
-		case age >= s.Limit, s.isSettled(ctx, t, age >= quiet):
+		case age >= s.Limit && !s.awaitsLease(ctx, t, age), s.isSettled(ctx, t, age >= quiet):
 			s.judge(ctx, t)
-		case age >= quiet && !t.verdict.isReviewed:
+		case age >= quiet && !t.verdict.isReviewed && !t.plan.mayAwaitLease():
 			t.verdict.isReviewed = true
 			if differences := s.examine(ctx, t, true); s.fails(differences) && (!t.sawError || t.retries > 0) {
 				s.repeatIfNew(t, differences)
@@ -195,7 +195,7 @@ func (s *stage) repeatIfNew(t *try, differences []rows.Difference) {
 	t.verdict.kind = k
 	aims := slices.Concat(k.guilty, each.Map(k.proving, func(other *try) Aim { return other.plan.Aim() }))
 	provesEach := slices.Contains(s.order.ProvesEach, "") || slices.Contains(s.order.ProvesEach, t.plan.Operation)
-	isEnough := len(aims) >= provingRequests && !provesEach || len(aims) > 0 && t.race != nil
+	isEnough := len(aims) >= provingRequests && !provesEach || len(aims) > 0 && (t.race != nil || s.calls != nil && !provesEach)
 	if isEnough || slices.Contains(aims, t.plan.Aim()) {
 		k.waiting = each.AppendNew(k.waiting, t)
 		return
