@@ -131,6 +131,8 @@ func (r *reducer) needsTrials(o *occurrence) bool {
 		return false
 	case len(o.entries) > 0:
 		return true
+	case o.record.Suite != nil && len(o.record.FaultWindows) == 1: // Its sweep has repeated it, and each trial would record the tests again.
+		return false
 	case o.isNarrowed(): // unless a trial has found its request, a cycle of the campaign shows it better
 		_, isOfTrial := r.factsOf(s.Signature).caseAt(s.Interruption)
 		return isOfTrial

@@ -190,7 +190,9 @@ func (w *Sweep) Learn(r metrics.Record) bool {
 }
 
 // IsSweeping reports whether a cycle of the sweep is running, or the first one is still to come.
-func (w *Sweep) IsSweeping() bool { return w.running > 0 || !w.isOver && w.cycles == 0 }
+func (w *Sweep) IsSweeping() bool {
+	return w.running > 0 || !w.isOver && (w.cycles == 0 || w.hasCalls && w.Calls == OnlyCalls)
+}
 
 // OtherCycles returns how many cycles a cluster beside the sweep gets at once. Two save a start, as long as the verdict waits for them.
 func (w *Sweep) OtherCycles() int {

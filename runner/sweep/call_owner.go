@@ -165,6 +165,9 @@ func (s *calls) give(c sighting, names []string) *run {
 	makesIt := func(r *run) bool { return r.call.variant.makes(c.Change) }
 	isLate := slices.ContainsFunc(slices.Collect(maps.Values(s.Variants)), func(v *variant) bool { return v.makes(c.Change) })
 	step := c.during
+	if step != nil && step.call.isSlow && step.call.variant.Asked[kind] && !c.IsOfWorker { // Its work has been quick this time.
+		s.learnLateKind(step, kind)
+	}
 	if step != nil && !c.IsOfWorker && (!isLate || !step.call.IsRead && (step.shares(names) > 0 || step.usually(kind) > 0)) {
 		// A node that serves may also finish or repair an earlier call meanwhile.
 		older := s.best(names, func(r *run) bool {
@@ -172,7 +175,7 @@ func (s *calls) give(c sighting, names []string) *run {
 			return r.call != step.call && lacksIt && (makesIt(r) || s.isOpen(r) && (r.usually(kind) > 0 || step.usually(kind) == 0))
 		})
 		isExpected := step.shares(names) > 0 && step.count(kind) < step.usually(kind) && c.Action() != rows.Insert
-		if older != nil && older.shares(names) > step.shares(names) && !isExpected {
+		if older != nil && older.shares(names) > step.shares(names) && !isExpected && (makesIt(older) || s.mayRepair(older, c, names)) {
 			return s.giveTo(older, c, names, true)
 		}
 		return s.giveTo(step, c, names, false)
@@ -182,7 +185,9 @@ func (s *calls) give(c sighting, names []string) *run {
 	if owner == nil && watched != nil && makesIt(watched) {
 		owner = watched
 	}
-	owner = cmp.Or(owner, s.best(names, s.isOpen))
+	if open := s.best(names, s.isOpen); owner == nil && open != nil && s.mayRepair(open, c, names) {
+		owner = open
+	}
 	if (owner == nil || owner == watched) && watched != nil && watched.call.isSlow && !watched.call.variant.Late[kind] {
 		owner = watched
 		s.learnLateKind(watched, kind)
@@ -196,6 +201,18 @@ func (s *calls) give(c sighting, names []string) *run {
 	}
 	s.strays = append(s.strays, stray{c, s.candidates(c, names)})
 	return nil
+}
+
+// mayRepair reports whether a change can only be the application's reaction to a try. It may also be the work of a later call, such as
+// a cleanup, and the try then counts as overtaken.
+func (s *calls) mayRepair(t *run, c sighting, names []string) bool {
+	mayBeOf := func(later *run) bool {
+		isRelated := c.Action() == rows.Delete || later.call.Route != t.call.Route && later.shares(names) > 0
+		return later.began > t.began && later.call != t.call && !later.call.IsRead && isRelated
+	}
+	isDoubtful := t.usually(c.Kind()) == 0 && slices.ContainsFunc(s.recent, mayBeOf)
+	t.isOvertaken = t.isOvertaken || isDoubtful
+	return !isDoubtful
 }
 
 // makes reports whether a change may be late work of the variant. A store without transactions merges the changes of one reading, so
@@ -224,7 +241,7 @@ func (r *run) usually(kind rows.Kind) int {
 func (s *calls) giveTo(r *run, c sighting, names []string, isLate bool) *run {
 	own := &c.Change.Change
 	*own = own.Marked(r.values)
-	own.IsIndirect = own.IsIndirect || r.shares(names) == 0
+	own.IsIndirect = own.IsIndirect || r.shares(names) == 0 || r.call.variant.Unclear[c.Kind()]
 	own.IsLate = r.call.variant.makes(c.Change)
 	r.lastChange = c.at
 	switch name := rowName(*own); own.Action() {
@@ -279,6 +296,9 @@ type stray struct {
 // candidates returns the newest calls that a change names. A node that serves mostly does such work just after the response, so one
 // candidate is enough for it. The next change names the next one, if that was wrong.
 func (s *calls) candidates(c sighting, names []string) (found []*run) {
+	if last := len(s.strays) - 1; last >= 0 && !c.IsOfWorker && s.watched == nil && c.at-s.strays[last].at < 2*quietGap {
+		return s.strays[last].candidates
+	}
 	most := 1 + (mostCandidates-1)*countIf(c.IsOfWorker)
 	for _, r := range slices.Backward(s.recent) {
 		v := r.call.variant
@@ -297,7 +317,7 @@ func (s *calls) candidates(c sighting, names []string) (found []*run) {
 // askForSlowRuns gives a worker at least an idle window, because the wait for its next poll is chance.
 func (s *calls) askForSlowRuns() {
 	for _, c := range s.strays {
-		if slices.ContainsFunc(c.candidates, func(r *run) bool { return !r.call.isUndisturbed || r.call.variant.Late[c.Kind()] }) {
+		if s.IsRoutine[c.Kind()] || slices.ContainsFunc(c.candidates, func(r *run) bool { return !r.call.isUndisturbed || r.call.variant.Late[c.Kind()] }) {
 			continue
 		}
 		for i, r := range c.candidates {

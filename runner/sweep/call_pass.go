@@ -18,6 +18,9 @@ const (
 	quietGap    = 40 * time.Millisecond
 	mostCredit  = 500 * time.Millisecond
 	creditShare = 3
+	// firstPart is the time after which the first recording of a long suite ends, and partPasses the passes with faults on that part.
+	firstPart  = 12 * time.Second
+	partPasses = 2
 	// worthEnding is the rest of a pass from which it is ended after its last fault.
 	worthEnding = time.Second
 )
@@ -32,7 +35,9 @@ type pass struct {
 	hasCome map[int]bool
 	// isAstray is set once a changing call has left the script, or has got another response.
 	isAstray bool
-	isID     map[string]bool
+	// unknown counts the changing calls that the script lacks.
+	unknown int
+	isID    map[string]bool
 
 	// isFaultless is set if it may have no try, and trial if it may have only those of that one.
 	isFaultless bool
@@ -58,7 +63,11 @@ func (s *calls) mayGoOn() bool {
 	if len(s.Script) == 0 {
 		return s.passes == 0
 	}
-	return len(s.due()) > 0 || s.Elapsed() < s.Until && (len(s.Judge.Trials) > 0 || s.awaitSlowRun(s.subjects))
+	return len(s.due()) > 0 || s.Elapsed() < s.Until && (s.IsPartial || len(s.Judge.Trials) > 0 || s.awaitSlowRun(s.scripted()))
+}
+
+func (s *calls) scripted() []*subject {
+	return each.Map(s.Script, func(e entry) *subject { return s.subjects[e.Subject] })
 }
 
 func (s *calls) awaitSlowRun(subjects []*subject) bool {
@@ -89,16 +98,21 @@ func (s *calls) step(ctx context.Context) {
 	}
 }
 
-// beginPass reports false if the next plans need new data.
+// beginPass reports false if the next plans need new data. So does the whole recording of a suite, once its first part has had its turn.
 func (s *calls) beginPass(ctx context.Context) bool {
 	s.passes++
+	if due := s.due(); s.IsPartial && (len(due) == 0 || due[0].original == nil && s.FaultyPasses >= partPasses) {
+		s.Script = nil
+		s.IsPartial = false
+		s.FaultyPasses = 0
+	}
 	s.pass = &pass{began: s.Elapsed(), hasCome: map[int]bool{}, isID: map[string]bool{}, isIdle: map[string]bool{}}
-	s.pass.isFaultless = s.passes == 2 && s.order != nil && s.order.RepeatsTests && !s.Judge.HasRepeated
+	s.pass.isFaultless = s.passes == 2 && !s.IsPartial && s.order != nil && s.order.RepeatsTests && !s.Judge.HasRepeated
 	s.chooseTrial()
 	due := s.due()
 	isUrgent := func(p *plan) bool { return s.isProof(p) || due[0].original == nil && p.rank[0] == due[0].rank[0] }
 	hasUse := slices.ContainsFunc(due, func(p *plan) bool { return isUrgent(p) && s.fitsAny(p, s.ahead()) }) || s.awaitSlowRun(s.ahead())
-	if s.passes > 1 && !hasUse && s.pass.trial == nil && !s.pass.isFaultless {
+	if s.passes > 1 && (len(s.Script) == 0 || !hasUse && s.pass.trial == nil && !s.pass.isFaultless) {
 		s.isSpent = true
 		return false
 	}
@@ -114,6 +128,7 @@ func (s *calls) receive(next *suite.Call) {
 	if c.subject = s.align(c); c.subject == nil {
 		c.subject = &subject{again: noRun}
 		c.subject.Name = c.Route
+		s.pass.unknown += countIf(!c.IsRead)
 	} else {
 		c.variant = s.Variants[c.subject.Variant]
 	}
@@ -131,24 +146,39 @@ func (s *calls) notePolls(since time.Duration) {
 func (s *calls) needsRest() bool {
 	p := s.pass
 	if len(s.Script) == 0 || s.isSpent {
-		return !s.isSpent && s.Elapsed() < s.Until
+		return !s.isSpent && !s.hasFirstPart() && s.Elapsed() < s.Until
 	}
 	isJudging := p.isFaultless || p.trial != nil || !p.isLoud && slices.ContainsFunc(p.tries, (*try).needsTest)
-	if p.cursor == 0 || s.length()-s.Script[p.cursor-1].At < worthEnding || isJudging && s.Elapsed() < s.Until {
+	if p.cursor == 0 || !s.IsPartial && (s.length()-s.Script[p.cursor-1].At < worthEnding || isJudging && s.Elapsed() < s.Until) {
 		return true
+	}
+	if s.IsPartial && p.unknown > mostMisses {
+		return false
 	}
 	ahead := s.ahead()
 	lacksRuns := slices.ContainsFunc(ahead, func(o *subject) bool { return !s.isReady(o) }) && s.order != nil && s.Elapsed() < s.Until
 	return lacksRuns || slices.ContainsFunc(s.due(), func(p *plan) bool { return s.fitsAny(p, ahead) })
 }
 
+func (s *calls) hasFirstPart() bool {
+	recorded := s.pass.recorded
+	return !s.WasPartial && s.order != nil && len(recorded) > 0 && s.Elapsed()-recorded[0].began > firstPart
+}
+
 func (s *calls) endPass(ctx context.Context, result *suite.Tests) {
 	p := s.pass
 	if len(s.Script) == 0 {
+		s.IsPartial = result == nil && s.hasFirstPart()
+		s.WasPartial = true
+		s.isSpent = result == nil && !s.IsPartial || len(p.recorded) == 0
 		if result != nil {
-			s.endRecording(ctx, *result)
+			s.found.FirstRun = result
+			s.Judge.Broken = result.Failed
+			s.Judge.Description = suite.DescribeBroken(*result)
 		}
-		s.isSpent = result == nil
+		if !s.isSpent {
+			s.endRecording(ctx)
+		}
 		return
 	}
 	if s.handleExit(ctx); len(s.unsettled) > 0 && len(p.tries) == 0 {
@@ -183,14 +213,7 @@ func (s *calls) endPass(ctx context.Context, result *suite.Tests) {
 }
 
 // endRecording idles once, and gives a worker that has not shown itself the recovery limit.
-func (s *calls) endRecording(ctx context.Context, result suite.Tests) {
-	s.found.FirstRun = &result
-	s.Judge.Broken = result.Failed
-	s.Judge.Description = suite.DescribeBroken(result)
-	if len(s.pass.recorded) == 0 {
-		s.isSpent = true
-		return
-	}
+func (s *calls) endRecording(ctx context.Context) {
 	s.learnedAt = s.Elapsed()
 	s.idle(ctx, idleWindow, nil)
 	s.idle(ctx, s.Limit-idleWindow, func() bool { return !s.HasWorkers || s.hasSeenWorker })
@@ -202,8 +225,8 @@ func (s *calls) endRecording(ctx context.Context, result suite.Tests) {
 	s.noteUncovered()
 	s.planCalls()
 	s.waiveBroken(ctx)
-	isUnexplained := len(s.Uncovered) > 0 && !s.awaitSlowRun(s.subjects)
-	for _, o := range s.subjects {
+	isUnexplained := len(s.Uncovered) > 0 && !s.awaitSlowRun(s.scripted())
+	for _, o := range s.scripted() {
 		if v := s.Variants[o.Variant]; !o.IsRead && (isUnexplained || s.HasInvariants) {
 			v.Patience = max(v.Patience, quietGap, idleWindow*time.Duration(countIf(isUnexplained)))
 		}
@@ -259,7 +282,7 @@ func (s *calls) sendUndisturbed(ctx context.Context) {
 	c := s.present
 	o := c.subject
 	c.isUndisturbed = len(c.chain) == 0
-	if c.isUndisturbed && c.variant.awaitsSlowRun() && !s.pass.isLoud {
+	if c.isUndisturbed && c.variant.awaitsSlowRun() {
 		s.drain(ctx)
 		c.isSlow = true
 	}
@@ -303,7 +326,7 @@ func (s *calls) drain(ctx context.Context) {
 
 // hasUsualRows reports whether a run has changed the same tables in the same ways before its response.
 func (s *calls) hasUsualRows(r *run, o *subject) bool {
-	isTelling := func(kind rows.Kind) bool { return !s.IsLate[kind] && !s.IsUndivided[kind] }
+	isTelling := func(kind rows.Kind) bool { return !s.IsLate[kind] && !s.IsUndivided[kind] && !s.IsRoutine[kind] }
 	tablesOf := func(kinds []rows.Kind) []string {
 		all := each.Map(each.Filter(kinds, isTelling), func(k rows.Kind) string { return k.Table + " " + string(k.Action) })
 		return slices.Compact(slices.Sorted(slices.Values(all)))
@@ -388,10 +411,14 @@ func (s *calls) watchSlowly(ctx context.Context, r *run) {
 	s.pass.hasAdvanced = true
 	r.call.isSlow = false
 	v.Waited = v.Patience
+	if len(v.Late) > 0 {
+		v.Unclear = v.Asked
+	}
 	v.Asked = nil
 	v.Lag = r.lastChange - r.ended
 	late := each.Filter(numbered(s.RequestsSince(r.began)), func(q Request) bool {
-		return (q.IsOfWorker || q.Sent > r.ended) && !q.IsHandshake && (q.Nth == 1 || q.isChange() && !slices.Contains(s.Polls, q.unnumbered()))
+		mayBeLate := slices.Contains(s.Between, q.unnumbered()) && !slices.ContainsFunc(r.call.subject.Trace, q.isLike)
+		return (q.IsOfWorker || q.Sent > r.ended || mayBeLate) && !q.IsHandshake && (q.Nth == 1 || q.isChange() && !slices.Contains(s.Polls, q.unnumbered()))
 	})
 	if r.lag > 0 || slices.ContainsFunc(late, func(q Request) bool { return q.isChange() && !slices.Contains(s.Polls, q.unnumbered()) }) {
 		v.LateTrace = late
@@ -414,7 +441,8 @@ func (s *calls) openRepeats() []string {
 func (s *calls) finishCalls() {
 	s.tests.Stop()
 	repeats := s.openRepeats()
-	s.result.Left += len(repeats) + len(s.Judge.Trials) + countIf(s.awaitSlowRun(s.subjects))
+	isUnrecorded := len(s.Script) == 0 && s.found.FirstRun == nil || s.IsPartial || s.awaitSlowRun(s.scripted())
+	s.result.Left += len(repeats) + len(s.Judge.Trials) + countIf(isUnrecorded)
 	s.found.Recording = s.save()
 	s.found.Tries = each.Map(s.tries, (*try).summary)
 	s.found.NeedsNewData = s.Judge.NeedsNewData
@@ -426,7 +454,7 @@ func (s *calls) finishCalls() {
 	if slices.ContainsFunc(s.Judge.Trials, func(t *trial) bool { return t.IsNeeded }) {
 		open = append(open, "which fault has broken a test")
 	}
-	if len(s.Script) == 0 && s.found.FirstRun == nil || s.awaitSlowRun(s.subjects) {
+	if isUnrecorded {
 		open = append(open, "the calls of the tests, whose recording is incomplete")
 		s.result.Rest = max(s.result.Rest, s.Elapsed())
 	}

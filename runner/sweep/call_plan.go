@@ -48,7 +48,7 @@ func (s *calls) pointsOf(o *subject) map[string]point {
 			o.points[p.place()] = p
 		}
 	}
-	isWork := func(q Request) bool { return q.isChange() && (o.IsRead || !s.isOfEachCall(q)) }
+	isWork := func(q Request) bool { return q.isChange() && !s.isOfEachCall(q) }
 	var before []string
 	for i, q := range o.Trace {
 		context := fmt.Sprint(before, slices.ContainsFunc(o.Trace[i+1:], isWork))
@@ -210,7 +210,7 @@ func (s *calls) fitsAny(p *plan, subjects []*subject) bool {
 }
 
 // choose returns the plan for the present call, or nil. A refusal that can leave no trace comes before the others, because the call can
-// then take another one. Fresh tries wait while a repeat or a slow run lies ahead.
+// then take another one. Fresh tries wait while a repeat lies ahead.
 func (s *calls) choose() *plan {
 	c := s.present
 	o := c.subject
@@ -233,7 +233,7 @@ func (s *calls) choose() *plan {
 		fitting = each.Intersect(fitting, due)
 	}
 	ahead := append(s.ahead(), o)
-	if len(fitting) == 0 || s.awaitSlowRun(ahead) || slices.ContainsFunc(due, func(p *plan) bool { return s.isProof(p) && s.fitsAny(p, ahead) }) {
+	if len(fitting) == 0 || slices.ContainsFunc(due, func(p *plan) bool { return s.isProof(p) && s.fitsAny(p, ahead) }) {
 		return nil
 	}
 	return fitting[max(0, slices.IndexFunc(fitting, func(p *plan) bool { return p.mayLeaveNoTrace && !p.isAlone }))]

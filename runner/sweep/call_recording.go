@@ -22,12 +22,14 @@ type recording struct {
 	Subjects []*recorded
 	Variants map[string]*variant
 	Points   []point
-	// Polls are the requests that come without any call.
-	Polls []race.Request
+	// IsPartial is set while the script lacks the end of the tests, and WasPartial once it has.
+	IsPartial, WasPartial bool
+	// Polls are the requests that come without any call, and Between those that have come after some.
+	Polls, Between []race.Request
 
-	IsLate, IsSlow, IsUndivided map[rows.Kind]bool
-	ShowsReads                  map[string]bool
-	Shown, Waived               []string
+	IsLate, IsSlow, IsUndivided, IsRoutine map[rows.Kind]bool
+	ShowsReads                             map[string]bool
+	Shown, Waived                          []string
 
 	// Done has the plans that have left the queue, Met the needs that they have met, and Suspects those that await a repeat.
 	Done, Met []string
@@ -55,6 +57,7 @@ type recorded struct {
 	Described application.Operation
 	Shape     reply.Shape
 	Variant   string
+	Signature string
 	Latency   time.Duration
 	Unseen    bool
 	// Trace has the requests that each run has caused before its response.
@@ -89,6 +92,8 @@ type variant struct {
 	// It needs a slow run while its Patience is longer than the time that one has Waited. Asked has the kinds that it may make.
 	Waited, Patience time.Duration
 	Asked            map[rows.Kind]bool
+	// Unclear has those that its slow run has lacked beside other late work. Only some of its calls may make them.
+	Unclear map[rows.Kind]bool
 }
 
 func (v *variant) awaitsSlowRun() bool { return v.Patience > v.Waited }
@@ -105,7 +110,7 @@ func (r *recording) length() time.Duration { return r.Script[len(r.Script)-1].At
 func (s *calls) load(stored []byte) error {
 	s.recording = &recording{
 		Variants: map[string]*variant{}, IsLate: s.ledger.isLate, IsSlow: s.ledger.isSlow, IsUndivided: s.ledger.isUndivided,
-		ShowsReads: s.ledger.showsReads,
+		IsRoutine: s.ledger.isRoutine, ShowsReads: s.ledger.showsReads,
 	}
 	if stored == nil {
 		return nil
@@ -203,19 +208,19 @@ func (s *calls) addToScript(runs []*run) {
 	between := each.Filter(s.RequestsSince(s.pass.began), func(q Request) bool {
 		return !slices.ContainsFunc(runs, func(r *run) bool { return r.began <= q.Sent && q.Sent <= r.ended })
 	})
-	isStray := each.Set(each.Map(between, Request.unnumbered))
-	positions := map[string]int{}
+	s.Between = each.AppendNew(s.Between, each.Map(between, Request.unnumbered)...)
+	isStray := each.Set(s.Between)
+	s.noteRoutine(runs)
 	for _, r := range runs {
 		c := r.call
-		changes := each.Filter(r.changes, func(c rows.Change) bool { return !s.IsUndivided[c.Kind()] })
+		changes := each.Filter(r.changes, func(c rows.Change) bool { return !s.IsUndivided[c.Kind()] && !s.IsRoutine[c.Kind()] })
 		trace := each.Filter(r.trace, func(q Request) bool { return !isStray[q.unnumbered()] })
 		names := func(trace []Request) []string {
 			return each.Unique(each.Map(trace, func(q Request) string { return q.Name }))
 		}
 		name := fmt.Sprint(c.Route, c.response.Shape, names(each.Filter(trace, Request.isChange)))
 		signature := fmt.Sprint(name, c.Form, countKinds(changes), rows.Movements(changes))
-		isRead := c.IsRead && rows.Learn([][]rows.Change{changes}).IsEmpty()
-		if isRead {
+		if c.IsRead {
 			r.trace = each.Filter(r.trace, func(q Request) bool { return q.IsRead || !isStray[q.unnumbered()] })
 			signature = fmt.Sprint(name, names(trace))
 		}
@@ -223,18 +228,33 @@ func (s *calls) addToScript(runs []*run) {
 			s.Variants[name] = &variant{}
 		}
 		c.variant = s.Variants[name]
-		if _, isKnown := positions[signature]; !isKnown {
-			positions[signature] = len(s.subjects)
+		i := slices.IndexFunc(s.Subjects, func(other *recorded) bool { return other.Signature == signature })
+		if i < 0 {
+			i = len(s.subjects)
 			s.Subjects = append(s.Subjects, &recorded{
-				Described: application.Operation{Name: c.Route, Steps: 1, IsRead: isRead, Retries: countIf(c.HasKey)},
-				Shape:     c.response.Shape, Variant: name, Trace: r.trace, IDs: r.ids, Wanted: 2 - countIf(isRead),
+				Described: application.Operation{Name: c.Route, Steps: 1, IsRead: c.IsRead, Retries: countIf(c.HasKey)},
+				Shape:     c.response.Shape, Variant: name, Signature: signature, Trace: r.trace, IDs: r.ids, Wanted: 2 - countIf(c.IsRead),
 				Kinds:  each.Unique(each.Map(r.changes, rows.Change.Kind)),
 				Unseen: slices.ContainsFunc(r.trace, func(q Request) bool { return q.IsUnseen }),
 			})
 			s.addSubject(s.Subjects[len(s.Subjects)-1])
 		}
-		s.Script = append(s.Script, entry{Subject: positions[signature], Form: c.Form, At: r.began - runs[0].began, IsOvertaken: r.isOvertaken})
-		s.join(s.subjects[positions[signature]], r)
+		s.Script = append(s.Script, entry{Subject: i, Form: c.Form, At: r.began - runs[0].began, IsOvertaken: r.isOvertaken})
+		if len(c.variant.Late) == 0 { // A recording gives no call its late changes.
+			s.join(s.subjects[i], r)
+		}
+	}
+}
+
+// noteRoutine finds the changes that most reads make, such as that of the time of the last login. They are no part of the work of any call.
+func (s *calls) noteRoutine(runs []*run) {
+	reads := each.Filter(runs, func(r *run) bool { return r.call.IsRead })
+	counts := map[rows.Kind]int{}
+	for _, r := range reads {
+		for _, kind := range each.Unique(each.Map(r.changes, rows.Change.Kind)) {
+			counts[kind]++
+			s.IsRoutine[kind] = counts[kind] > max(1, len(reads)/2)
+		}
 	}
 }
 

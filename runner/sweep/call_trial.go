@@ -62,7 +62,7 @@ func (s *calls) chooseTrial() {
 	precedes := func(p *plan) bool {
 		return s.isProof(p) || !j.Trials[0].IsNeeded && slices.Contains(s.result.Untested, p.need)
 	}
-	if len(j.Trials) == 0 || slices.ContainsFunc(s.queue, precedes) || s.passes > 1 && j.NeedsNewData || s.pass.isFaultless {
+	if len(j.Trials) == 0 || s.IsPartial || len(s.Script) == 0 || slices.ContainsFunc(s.queue, precedes) || s.passes > 1 && j.NeedsNewData || s.pass.isFaultless {
 		return
 	}
 	s.pass.trial = j.Trials[0]

@@ -117,7 +117,7 @@ func (s *calls) awaitHit(ctx context.Context, t *try, active Injection) {
 		t.allowed = s.alike(t.call)
 	}
 	v := t.call.variant
-	if t.isAcknowledged() && (t.plan.isLate || len(v.LateTrace) > 0 && v.Lag < mostCredit) {
+	if t.isAcknowledged() && (t.plan.isLate || len(v.Late) > 0 && v.Lag < mostCredit) {
 		s.watch(ctx, t.run, max(mostCredit, v.Waited), func() bool { return active.HasHit() || wait.IsClosed(active.Healed()) })
 	}
 }

@@ -40,6 +40,8 @@ type ledger struct {
 
 	// An undivided kind has come without an owner, as the sum for a batch of jobs does. Which runs get it is chance, so it is not compared.
 	isUndivided map[rows.Kind]bool
+	// A routine kind is made by calls that only read too, so it is not compared either.
+	isRoutine map[rows.Kind]bool
 	// showsReads has the tables for which Change.ShowsReads holds.
 	showsReads map[string]bool
 	// lastSeen has the time of the latest change of each kind, whoever has got it.
@@ -77,7 +79,7 @@ func newLedger() *ledger {
 		byKey: map[int]*run{}, byID: map[string][]insertion{}, warmUp: &run{isFirst: true}, namesRun: map[rows.Kind]bool{},
 		isShared: map[rows.Kind]bool{}, isBackground: map[rows.Kind]bool{}, isAnonymous: map[rows.Kind]bool{},
 		isLate: map[rows.Kind]bool{}, isSlow: map[rows.Kind]bool{}, isUndivided: map[rows.Kind]bool{},
-		lastSeen: map[rows.Kind]time.Duration{}, showsReads: map[string]bool{},
+		isRoutine: map[rows.Kind]bool{}, lastSeen: map[rows.Kind]time.Duration{}, showsReads: map[string]bool{},
 	}
 }
 

@@ -121,7 +121,7 @@ func (l *ledger) within(r *run, in scope) (changes []rows.Change) {
 	for _, c := range r.changes {
 		kind := c.Kind()
 		c.IsLate = c.IsLate || l.isLate[kind] && !l.hasCalls
-		isChance := l.isSlow[kind] || c.IsIndirect && l.isUndivided[kind]
+		isChance := l.isSlow[kind] || l.isRoutine[kind] || c.IsIndirect && l.isUndivided[kind]
 		if !isChance && (c.IsLate && in.hasLate || !c.IsLate && c.Step < in.steps) {
 			changes = append(changes, c)
 		}
