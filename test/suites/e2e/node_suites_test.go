@@ -25,7 +25,7 @@ type nodeSuite struct {
 func (s nodeSuite) sweep(t *testing.T) {
 	t.Helper()
 	t.Run("two_commits", func(t *testing.T) {
-		r := s.run(t, "--set", "bug=two_commits", "--fail-fast")
+		r := s.run(t, "--set", "bug=two_commits", "--fail-fast", "--max-recovery", "2s")
 		r.wantStatus(t, 1)
 		wantPrinted(t, r, s.faultyRoute+" is half done", "too little in order_items")
 	})
