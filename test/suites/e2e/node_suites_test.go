@@ -32,7 +32,7 @@ func (s nodeSuite) sweep(t *testing.T) {
 	t.Run("correct", func(t *testing.T) {
 		r := s.run(t)
 		r.wantStatus(t, 0)
-		wantPrinted(t, r, "fault=server_error", "fault=drop_acks", "checked: no half-done work damages data")
+		wantPrinted(t, r, "lost response", "checked: no half-done work damages data")
 	})
 }
 
