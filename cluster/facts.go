@@ -16,7 +16,7 @@ type Facts struct {
 	LacksKeys, LacksRead, LacksDelete, LacksSwap bool
 
 	HasOnlyQueues bool                  // it has queues, and cannot write keys
-	HasOperations bool                  // it is an application
+	IsApplication bool                  // it has operations, or tests whose calls may get faults
 	HasLedger     bool                  // an invariant compares the data with the changes that clients have sent
 	Tmp           string                // the key tmp, or ""
 	StopGrace     map[int]time.Duration // the stop_grace_period of a Compose file, by node

@@ -172,7 +172,7 @@ func (s *session) Facts() cluster.Facts {
 		LacksDelete:   lacks(r.delete, "delete"),
 		LacksSwap:     lacks(r.swap, "swap"),
 		HasOnlyQueues: s.hasQueues && lacks(r.write, "put"),
-		HasOperations: len(r.operations) > 0,
+		IsApplication: len(r.operations) > 0 || r.tests != nil || len(r.drivers) > 0 && s.topology.roles.AreDifferent(),
 		HasLedger:     s.ledger.isUsed,
 		Tmp:           s.topology.tmp,
 		StopGrace:     s.topology.stopGraces(),

@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
+	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"chaosctl/runner/repeat"
 	"chaosctl/runner/reproducer"
@@ -56,10 +58,29 @@ func hashWithCode(p *Plan, description string, parts []string) string {
 	code := map[string]bool{}
 	for path, info := range existingInputs(p, description) {
 		if isCode(info) {
-			code[reproducer.Hash(path)] = true
+			code[p.hashOf(path, info)] = true
 		}
 	}
 	return hashText(p, strings.Join(append(parts, slices.Sorted(maps.Keys(code))...), "\x00"))
+}
+
+// fileVersion identifies the content of a file.
+type fileVersion struct {
+	path     string
+	size     int64
+	modified time.Time
+}
+
+// hashOf reads each file once, because each reproducer needs all of them, and node_modules has thousands.
+func (p *Plan) hashOf(path string, info fs.FileInfo) string {
+	if p.hashes == nil {
+		p.hashes = map[fileVersion]string{}
+	}
+	version := fileVersion{path, info.Size(), info.ModTime()}
+	if p.hashes[version] == "" {
+		p.hashes[version] = reproducer.Hash(path)
+	}
+	return p.hashes[version]
 }
 
 // hashText gives the same hash wherever the description of a plan lies.

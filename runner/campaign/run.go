@@ -33,6 +33,7 @@ type Plan struct {
 
 	systemFile string // the name of the description within Folder; empty if it is unknown
 	replayed   replayed
+	hashes     map[fileVersion]string
 	without    []string // the kinds that the user has left out
 
 	workers  workers

@@ -43,19 +43,19 @@ type gatedStage struct {
 	gate *suite.Gate
 }
 
-func (s gatedStage) Evaluate(ctx context.Context, since, until time.Duration) map[string]sweep.Evaluation {
-	defer s.gate.Bypass()()
-	return s.sweepStage.Evaluate(ctx, since, until)
+func (s gatedStage) Evaluate(ctx context.Context, since, until time.Duration) (all map[string]sweep.Evaluation) {
+	s.gate.Without(ctx, func() { all = s.sweepStage.Evaluate(ctx, since, until) })
+	return all
 }
 
-func (s gatedStage) IsUndamaged(ctx context.Context) bool {
-	defer s.gate.Bypass()()
-	return s.sweepStage.IsUndamaged(ctx)
+func (s gatedStage) IsUndamaged(ctx context.Context) (is bool) {
+	s.gate.Without(ctx, func() { is = s.sweepStage.IsUndamaged(ctx) })
+	return is
 }
 
-func (s gatedStage) Restart(ctx context.Context) bool {
-	defer s.gate.Bypass()()
-	return s.sweepStage.Restart(ctx)
+func (s gatedStage) Restart(ctx context.Context) (isReady bool) {
+	s.gate.Without(ctx, func() { isReady = s.sweepStage.Restart(ctx) })
+	return isReady
 }
 
 // sweepCalls is the stage of load in a cycle of the workload history.Calls.
@@ -69,13 +69,13 @@ func (c *cycle) sweepCalls(ctx context.Context) error {
 	if err != nil {
 		return &event.StopReason{Code: event.HarnessFailed, Message: err.Error()}
 	}
-	gate, err := suite.Open(ctx, lab, c.plan.System.Roles.Serving(c.plan.Settings.Nodes), c.runDrivers)
-	if err != nil {
-		return err
-	}
 	c.rec.withHistory(func(h *history.History) { h.Suite = &history.Suite{} })
 	var found sweep.SuiteResult
 	run := func(s *sweepStage, config sweep.Config, order *sweep.Order) (result sweep.Result, err error) {
+		gate, err := suite.Open(ctx, lab, c.plan.System.Roles.Serving(c.plan.Settings.Nodes), c.runDrivers)
+		if err != nil {
+			return result, err
+		}
 		recording := c.nodes.past.recording
 		if order != nil {
 			recording = c.plan.Recording
@@ -83,6 +83,9 @@ func (c *cycle) sweepCalls(ctx context.Context) error {
 		result, found, err = sweep.SweepCalls(ctx, gatedStage{s, gate}, config, gate, order, rounds, recording)
 		c.nodes.past.recording = found.Recording
 		c.nodes.past.needsCluster = order == nil && result.Left > 0 && !result.HasEnded
+		for _, calls := range gate.Unseen() {
+			found.Notes = append(found.Notes, "not seen, and so not tested: "+calls)
+		}
 		return result, errors.Join(err, gate.Close(ctx))
 	}
 	if c.plan.Sweep != nil {
@@ -91,7 +94,7 @@ func (c *cycle) sweepCalls(ctx context.Context) error {
 	} else {
 		_, err = c.chain.sweep(ctx, nil, func(s *sweepStage, config sweep.Config) (sweep.Result, error) { return run(s, config, nil) })
 	}
-	c.recordSuite(found, gate.Unseen())
+	c.recordSuite(found)
 	return cmp.Or(err, c.chain.keepOneWindowEach(ctx, rounds))
 }
 
@@ -136,10 +139,7 @@ func (c *cycle) runDrivers(ctx context.Context) (tests suite.Tests) {
 	return tests
 }
 
-func (c *cycle) recordSuite(found sweep.SuiteResult, unseen []string) {
-	for _, calls := range unseen {
-		found.Notes = append(found.Notes, "not seen, and so not tested: "+calls)
-	}
+func (c *cycle) recordSuite(found sweep.SuiteResult) {
 	isEmpty := found.FirstRun != nil && found.Calls == 0
 	switch {
 	case !c.plan.System.HasTestCommand && c.plan.Policy.EndsEarly: // The other cycles judge the drivers, without the delays of the gate.

@@ -32,12 +32,12 @@ type Interceptor interface {
 
 // Gate runs the commands of a suite, and holds each of their calls until it has been given a response.
 type Gate struct {
-	commands func(context.Context) Tests
-	stop     func(context.Context) error
+	commands        func(context.Context) Tests
+	intercept, lift func(context.Context) error
+	err             error // It is set if one of those has failed.
 
-	run      atomic.Pointer[testRun]
-	bypasses atomic.Int32
-	waiting  atomic.Int32
+	run     atomic.Pointer[testRun]
+	waiting atomic.Int32
 
 	mu        sync.Mutex // It guards the fields below.
 	unseen    []string
@@ -57,30 +57,41 @@ type testRun struct {
 }
 
 // Open puts a gate before some nodes.
-func Open(ctx context.Context, lab Interceptor, nodes []int, commands func(context.Context) Tests) (_ *Gate, err error) {
+func Open(ctx context.Context, lab Interceptor, nodes []int, commands func(context.Context) Tests) (*Gate, error) {
 	g := &Gate{commands: commands}
-	g.stop, err = lab.InterceptClients(ctx, nodes, func(conn *net.TCPConn, dial dialFunc) {
-		if r := g.run.Load(); r != nil && g.bypasses.Load() == 0 {
-			g.serve(r, conn, dial)
-		} else if server, err := dial(ctx); err == nil {
-			relay.Join(conn, server)
-		} else {
-			relay.Reset(conn)
-		}
-	})
-	return g, err
+	g.intercept = func(ctx context.Context) (err error) {
+		g.lift, err = lab.InterceptClients(ctx, nodes, func(conn *net.TCPConn, dial dialFunc) {
+			if r := g.run.Load(); r != nil {
+				g.serve(r, conn, dial)
+			} else {
+				relay.Reset(conn)
+			}
+		})
+		return err
+	}
+	return g, g.intercept(ctx)
 }
 
 // Close ends the commands, and removes the gate.
 func (g *Gate) Close(ctx context.Context) error {
 	g.Stop()
-	return g.stop(context.WithoutCancel(ctx))
+	if g.err != nil {
+		return g.err
+	}
+	return g.lift(context.WithoutCancel(ctx))
 }
 
-// Bypass lets new connections pass until end is called. The requests of an invariant would otherwise count as calls of the tests.
-func (g *Gate) Bypass() (end func()) {
-	g.bypasses.Add(1)
-	return func() { g.bypasses.Add(-1) }
+// Without calls a function while new connections go straight to the nodes. The request of an invariant would otherwise count as a call
+// of the tests, and a node would seem ready before it listens.
+func (g *Gate) Without(ctx context.Context, do func()) {
+	ctx = context.WithoutCancel(ctx)
+	if g.err == nil {
+		g.err = g.lift(ctx)
+	}
+	do()
+	if g.err == nil {
+		g.err = g.intercept(ctx)
+	}
 }
 
 // Begin starts the commands.

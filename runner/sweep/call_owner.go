@@ -302,7 +302,8 @@ func (s *calls) candidates(c sighting, names []string) (found []*run) {
 	most := 1 + (mostCandidates-1)*countIf(c.IsOfWorker)
 	for _, r := range slices.Backward(s.recent) {
 		v := r.call.variant
-		isRelated := !r.call.IsRead && (r.shares(names) > 0 || r == s.watched && !c.IsOfWorker)
+		mayWork := !r.call.IsRead && (!r.call.response.Shape.HasError || len(r.changes) > 0)
+		isRelated := mayWork && (r.shares(names) > 0 || r == s.watched && !c.IsOfWorker)
 		switch {
 		case !isRelated:
 		case len(found) == most, len(v.Late) > 0 && c.at-r.ended < v.Waited:
@@ -323,7 +324,7 @@ func (s *calls) askForSlowRuns() {
 		for i, r := range c.candidates {
 			v := r.call.variant
 			if lag := c.at - r.ended; lag <= s.Limit {
-				v.Patience = max(v.Patience, min(s.Limit, 2*lag), mostCredit, idleWindow*time.Duration(countIf(c.IsOfWorker)))
+				v.Patience = max(v.Patience, min(s.Limit, lag+mostCredit), idleWindow*time.Duration(countIf(c.IsOfWorker)))
 				v.Asked = withKind(v.Asked, c.Kind())
 			} else if i == 0 && !s.IsLate[c.Kind()] {
 				s.IsSlow[c.Kind()] = true

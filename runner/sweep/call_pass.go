@@ -334,16 +334,23 @@ func (s *calls) hasUsualRows(r *run, o *subject) bool {
 	return o.IsRead || slices.Equal(tablesOf(each.Map(r.changes, rows.Change.Kind)), tablesOf(o.Kinds))
 }
 
-// noteUnusual takes an undisturbed run that differs from its recording. If no try explains that, then the data of an earlier pass does, or
-// the call varies by itself.
+// noteUnusual takes a run that differs from its recording without a fault. If no try explains that, then the data of an earlier pass does,
+// or the call varies by itself. Another response derails the tests, whereas other rows may only lack what a first call creates.
 func (s *calls) noteUnusual(r *run, o *subject) {
+	hasUsualShape := r.call.response.Shape == o.Shape
 	switch {
-	case s.pass.isLoud || o.IsRead || !r.call.isUndisturbed:
+	case s.pass.isLoud || o.IsRead || len(r.call.chain) > 0:
+	case s.passes > 1 && !hasUsualShape:
+		s.Judge.NeedsNewData = true
+		s.isSpent = true
+		for _, other := range s.subjects {
+			other.NeedsNewData = true
+		}
 	case s.passes > 1:
 		s.pass.hasAdvanced = s.pass.hasAdvanced || !o.NeedsNewData
 		o.NeedsNewData = true
 		o.SuitsUsedData = false
-	case r.call.response.Shape == o.Shape:
+	case hasUsualShape:
 		s.unsettled = append(s.unsettled, r)
 	}
 }

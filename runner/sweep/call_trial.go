@@ -33,7 +33,7 @@ type testJudge struct {
 
 type trial struct {
 	Plans []string
-	// IsNeeded is set if a test has failed for which no other try may be to blame. A PASS then waits for the trial.
+	// IsNeeded lets a PASS wait for the trial. A test has failed that no other try explains, or a read has failed unnoticed.
 	IsNeeded bool
 	// Failed has the tests that have failed in each of its passes.
 	Failed                    []string
@@ -46,7 +46,10 @@ func (s *calls) measure(t *try) {
 		return each.Count(trace, func(q Request) bool { return strings.HasPrefix(q.Name, "INSERT") })
 	}
 	t.delay = s.Elapsed() - t.call.began - t.call.subject.Latency
-	t.hasUsedUpID = inserts(s.promptTrace(t.began)) > inserts(t.call.subject.Trace)
+	trace := s.promptTrace(t.began)
+	t.hasUsedUpID = inserts(trace) > inserts(t.call.subject.Trace)
+	isHit := func(q Request) bool { return q.unnumbered() == t.plan.at.unnumbered() }
+	t.isSwallowed = !t.sawError && t.plan.at.IsRead && each.Count(trace, isHit) <= each.Count(t.call.subject.Trace, isHit)
 }
 
 // needsTest reports whether only a test can tell what a try has done.
@@ -85,7 +88,6 @@ func (s *calls) chooseForTrial(o *subject) *plan {
 // judgeTests follows a pass. It gets no result if the stage has ended the tests.
 func (s *calls) judgeTests(ctx context.Context, result *suite.Tests) {
 	p, j := s.pass, &s.Judge
-	hidden := each.Unique(each.Map(each.Filter(p.tries, (*try).needsTest), func(t *try) string { return t.plan.key() }))
 	var failed []string
 	if result != nil && !slices.Contains(j.Broken, suite.Unnamed) {
 		failed = each.Without(result.Failed, slices.Concat(j.Broken, j.Flaky))
@@ -96,16 +98,23 @@ func (s *calls) judgeTests(ctx context.Context, result *suite.Tests) {
 			s.noteControl(*result, failed)
 		}
 	case p.trial != nil:
-		s.advanceTrial(ctx, result, failed, hidden)
-	case len(hidden) > 0 && (len(failed) > 0 || result == nil || s.order == nil):
-		isNeeded := len(failed) > 0 && !p.isLoud || s.order == nil
-		i := slices.IndexFunc(j.Trials, func(t *trial) bool { return t.IsNeeded == isNeeded && t.Failed == nil })
-		if i < 0 {
-			i = len(j.Trials)
-			j.Trials = append(j.Trials, &trial{IsNeeded: isNeeded})
+		s.advanceTrial(ctx, result, failed)
+	default:
+		for _, t := range each.Filter(p.tries, (*try).needsTest) {
+			if isNeeded := len(failed) > 0 && !p.isLoud || t.isSwallowed || s.order == nil; isNeeded || len(failed) > 0 || result == nil {
+				j.add(t.plan.key(), isNeeded)
+			}
 		}
-		j.Trials[i].Plans = each.AppendNew(j.Trials[i].Plans, hidden...)
 	}
+}
+
+func (j *testJudge) add(plan string, isNeeded bool) {
+	i := slices.IndexFunc(j.Trials, func(t *trial) bool { return t.IsNeeded == isNeeded && t.Failed == nil })
+	if i < 0 {
+		i = len(j.Trials)
+		j.Trials = append(j.Trials, &trial{IsNeeded: isNeeded})
+	}
+	j.Trials[i].Plans = each.AppendNew(j.Trials[i].Plans, plan)
 }
 
 // noteControl takes a pass without faults. On used data, a failure may only mean that the tests need new data.
@@ -130,7 +139,7 @@ func (s *calls) noteControl(result suite.Tests, failed []string) {
 	}
 }
 
-func (s *calls) advanceTrial(ctx context.Context, result *suite.Tests, failed, hidden []string) {
+func (s *calls) advanceTrial(ctx context.Context, result *suite.Tests, failed []string) {
 	p, j := s.pass, &s.Judge
 	own := p.trial
 	if result == nil {
@@ -142,7 +151,7 @@ func (s *calls) advanceTrial(ctx context.Context, result *suite.Tests, failed, h
 		failed = each.Intersect(failed, own.Failed)
 	}
 	others := each.Map(each.Filter(p.tries, func(t *try) bool { return !t.needsTest() }), func(t *try) string { return t.plan.key() })
-	hidden = each.Without(hidden, others)
+	hidden := each.Without(each.Unique(each.Map(p.tries, func(t *try) string { return t.plan.key() })), others)
 	missed := each.Without(own.Plans, slices.Concat(hidden, others))
 	add := func(t trial) { j.Trials = append(j.Trials, &t) }
 	if len(missed) > 0 && len(missed) < len(own.Plans) { // Their calls have had other faults.

@@ -39,6 +39,8 @@ type callTry struct {
 	// delay is how much longer than usual the call has taken, and hasUsedUpID is set if it has repeated an insert.
 	delay       time.Duration
 	hasUsedUpID bool
+	// isSwallowed is set if the application has gone on without the request.
+	isSwallowed bool
 }
 
 // mayAwaitLease reports whether a fault hits a worker at its queue, which may then keep the job until its lease ends.
@@ -54,6 +56,12 @@ func (s *calls) tryCall(ctx context.Context, p *plan) {
 	earlier := len(s.tries)
 	c.isAnswered = true
 	s.pass.hasAdvanced = true
+	if p.mustHold && len(c.variant.Late) > 0 {
+		s.awaitEarlierWork(ctx)
+		s.idle(ctx, s.Limit, func() bool {
+			return !slices.ContainsFunc(s.unjudged, func(t *try) bool { return s.Elapsed()-t.ended < s.Limit && s.fails(s.examine(ctx, t, true)) })
+		})
+	}
 	if plan, isRace := p.race(); isRace {
 		s.raceCall(ctx, p, plan)
 		s.noteLoud(p)
@@ -130,7 +138,10 @@ func (s *calls) missesByChance(ctx context.Context, t *try) bool {
 	if t.call.response.IsServerError() {
 		s.retry(ctx, t.run)
 	}
-	s.noteLoud(t.plan)
+	if !t.call.isAcknowledged {
+		s.noteUnusual(t.run, t.subject)
+		s.noteLoud(t.plan)
+	}
 	if t.plan.misses++; t.plan.misses < mostMisses {
 		s.requeue(t.plan)
 	} else if t.plan.original != nil {
@@ -226,24 +237,31 @@ func (s *calls) outlastErrors(ctx context.Context, r *run) {
 	}
 }
 
-// isPremature runs a proof again if its damage may have another cause: the later calls of its test, or a value that varies by chance.
+// isPremature runs a proof again if its damage may have another cause: the later calls of its test, a value that varies by chance, or a
+// worker whose recount has also covered another call.
 func (s *calls) isPremature(t *try) bool {
-	if len(t.verdict.damage) == 0 || !s.isProof(t.plan) {
+	damage := t.verdict.damage
+	if len(damage) == 0 || !s.isProof(t.plan) {
 		return false
 	}
+	isOnly := func(action rows.Action) bool {
+		return !slices.ContainsFunc(damage, func(d rows.Difference) bool { return d.Action != action || d.Column == "" })
+	}
+	isAmount := func(d rows.Difference) bool { return d.Surplus != 0 }
 	o := t.call.subject
-	isValue := func(d rows.Difference) bool { return d.Action == rows.Insert && d.Column != "" }
-	isOnlyValues := len(each.Filter(t.verdict.damage, isValue)) == len(t.verdict.damage) && len(o.runs) < valueRuns
-	if isOnlyValues {
+	drawsValues := t.call.Form != t.call.entry.Form && !slices.ContainsFunc(damage, func(d rows.Difference) bool { return d.Column == "" })
+	lacksRuns := (isOnly(rows.Insert) || drawsValues) && len(o.runs) < valueRuns
+	if lacksRuns {
 		o.Wanted = valueRuns
 	}
-	if !isOnlyValues && (t.wasHeld || !t.isOvertaken) {
-		return false
+	mayBeRecount := isOnly(rows.Update) && slices.ContainsFunc(damage, isAmount) && t.call.variant.makes(Change{Change: rows.Change{Table: damage[0].Table}})
+	needsHold := t.isOvertaken && !t.wasHeld || mayBeRecount && !t.plan.mustHold
+	if lacksRuns || needsHold {
+		again := *t.plan
+		again.mustHold = again.mustHold || needsHold
+		s.requeue(&again)
 	}
-	again := *t.plan
-	again.mustHold = again.mustHold || t.isOvertaken
-	s.requeue(&again)
-	return true
+	return lacksRuns || needsHold
 }
 
 // pairOf returns the serial orders of two equal calls. If one of them fails, the other is an undisturbed call.
@@ -277,6 +295,8 @@ func (s *calls) raceCall(ctx context.Context, p *plan, plan race.Plan) {
 			serial.runs = append(serial.runs, r)
 		} else if p.misses++; p.misses == mostMisses {
 			return
+		} else if r != nil {
+			s.noteUnusual(r, s.present.subject)
 		}
 		pair.traces[firstBefore] = traces
 		s.Waived = each.AppendNew(s.Waived, s.lastinglyBroken(ctx, before, s.present.began)...)

@@ -221,6 +221,7 @@ func (s *stage) finish(ctx context.Context) (Result, error) {
 	if !s.result.HasEnded && ctx.Err() == nil {
 		s.listUnproven(ctx)
 	}
+	s.hasDamage = s.hasDamage || s.calls != nil && len(s.calls.openRepeats()) > 0
 	if s.hasDamage && s.HasInvariants && ctx.Err() == nil {
 		s.Waive(brokenNames(s.Evaluate(ctx, 0, s.Elapsed())), nil)
 	}

@@ -25,7 +25,7 @@ func Confine(server cluster.Server, configs []cluster.NodeConfig, o confine.Opti
 	}
 	facts := cluster.FactsOf(server)
 	o.Allowed = facts.Allowed
-	o.WatchesSQLite = facts.HasOperations
+	o.WatchesSQLite = facts.IsApplication
 	if facts.Tmp == sharedTmp {
 		o.Allowed = append(slices.Clip(o.Allowed), "/tmp")
 	}

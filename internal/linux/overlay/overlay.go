@@ -210,7 +210,11 @@ func (v *View) mount(t *tree, dir string) (err error) {
 	}
 	// With xino, all files have the device of their folder. With volatile, an unmount does not sync a disk.
 	options := fmt.Sprintf("lowerdir=%s,upperdir=%s,workdir=%s/work,userxattr,xino=on,volatile", lower, t.upper, dir)
-	return unix.Mount("overlay", t.root, "overlay", uintptr(host.Flags&unix.ST_NOEXEC), options)
+	if err := unix.Mount("overlay", t.root, "overlay", uintptr(host.Flags&unix.ST_NOEXEC), options); err != nil {
+		return err
+	}
+	// The kernel creates this folder with the mode 0. It may lie within a project, where a test runner that looks for its files would stop.
+	return os.Chmod(dir+"/work/work", 0o700)
 }
 
 func (t *tree) unmount() error {
