@@ -14,15 +14,15 @@ import (
 type evidenceCounter struct {
 	gaps *history.Sweep
 	// ofCalls is the last cycle of the sweep of a suite, which knows what the earlier ones have tested.
-	ofCalls      history.Sweep
-	cycleOfCalls int
+	ofCalls    history.Sweep
+	callsBegan time.Time
 }
 
 func (c *evidenceCounter) add(r Record) {
 	s := r.Sweep
-	if s != nil && r.Suite != nil && s.TryOf == 0 && r.Cycle > c.cycleOfCalls {
+	if s != nil && r.Suite != nil && s.TryOf == 0 && r.StartedAt.After(c.callsBegan) {
 		c.ofCalls = *s
-		c.cycleOfCalls = r.Cycle
+		c.callsBegan = r.StartedAt
 	}
 	switch {
 	case s == nil, s.TryOf > 0, s.IsExtra, r.Suite != nil:

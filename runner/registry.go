@@ -52,11 +52,8 @@ func (r Registry) FaultsFor(service system.Kind) []fault.Kind {
 		}
 	}
 	var own []fault.Kind
-	if len(service.Operations) > 0 {
-		own = commit.Kinds()
-	}
-	if len(service.Operations) > 0 || service.HasSweptDrivers && service.Roles.AreDifferent() {
-		own = append(own, race.Kind(service.Roles.AreDifferent()))
+	if len(service.Operations) > 0 || service.HasTestCommand || service.HasSweptDrivers && service.Roles.AreDifferent() {
+		own = append(commit.Kinds(), race.Kind(service.Roles.AreDifferent()))
 	}
 	for _, k := range own {
 		if !slices.ContainsFunc(kinds, func(other fault.Kind) bool { return other.Spec.Name == k.Spec.Name }) {

@@ -140,6 +140,7 @@ func (r *run) handle(e event.Event) error {
 		return nil
 	}
 	if _, hasRecord := r.results.hasFailed[idOf(*e.Record)]; hasRecord {
+		e.Record.Profile.TakeRecording()
 		return r.revise(e)
 	}
 	if r.isCutOff(*e.Record) {
@@ -147,6 +148,7 @@ func (r *run) handle(e event.Event) error {
 		return nil
 	}
 	r.campaign.add(e.Record)
+	e.Record.Profile.TakeRecording()
 	if err := r.options.Handle(e); err != nil {
 		return err
 	}

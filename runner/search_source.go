@@ -109,7 +109,7 @@ func (s *searchSource) hasOnlyCalls() bool {
 	if last == nil {
 		return s.plan.Search.Calls == search.OnlyCalls || s.hasOnlyDrivers
 	}
-	isMistake := s.plan.Service.HasTestCommand && last.Calls == 0
+	isMistake := s.plan.Service.HasTestCommand && last.Problem != ""
 	return s.plan.Search.Calls == search.OnlyCalls || isMistake || s.hasOnlyDrivers && last.NeedsNewData
 }
 
@@ -238,7 +238,7 @@ func (s *searchSource) add(r *metrics.Record) {
 	if r.Cycle >= s.number {
 		s.isStored[r.Cycle] = true
 	}
-	if s.calls != nil && s.calls.Learn(*r) || s.sweep.Learn(*r) {
+	if s.calls != nil && s.calls.Learn(*r) || s.sweep.Learn(*r) || r.Suite != nil {
 		return
 	}
 	c, isOpen := s.open[r.Cycle]

@@ -91,13 +91,6 @@ func (p *Proxy) LogSince(since time.Time) (all []Logged) {
 	return all
 }
 
-// NameOf returns the name that a logged request has now. Names get more general as similar requests come.
-func (p *Proxy) NameOf(link Link, name string) string {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.catalogs[link].Name(name)
-}
-
 // TakeSources returns the tables that the logged statements have read since the last call. They must not be stored.
 func (p *Proxy) TakeSources() []string {
 	p.mu.Lock()

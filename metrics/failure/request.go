@@ -50,7 +50,7 @@ func (r Request) Covers(other Request) bool {
 }
 
 func (r Request) hasOperationIn(other Request) bool {
-	if strings.HasSuffix(string(r), "/trpc/*") { // an earlier release has masked these procedures
+	if strings.HasSuffix(string(r), "/trpc/*") { // A mask covers a procedure too, although that has dots.
 		return strings.HasPrefix(string(other), strings.TrimSuffix(string(r), "*"))
 	}
 	_, name := r.split()

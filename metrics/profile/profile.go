@@ -35,6 +35,14 @@ type Profile struct {
 	Recording []byte `json:"recording,omitempty"`
 }
 
+// TakeRecording removes the recording, and returns it. The receiver may be nil.
+func (p *Profile) TakeRecording() (recording []byte) {
+	if p != nil {
+		recording, p.Recording = p.Recording, nil
+	}
+	return recording
+}
+
 // Phase is the situation of a node.
 type Phase string
 

@@ -72,7 +72,7 @@ func (c *cycle) sweepCalls(ctx context.Context) error {
 	c.rec.withHistory(func(h *history.History) { h.Suite = &history.Suite{} })
 	var found sweep.SuiteResult
 	run := func(s *sweepStage, config sweep.Config, order *sweep.Order) (result sweep.Result, err error) {
-		gate, err := suite.Open(ctx, lab, c.plan.System.Roles.Serving(c.plan.Settings.Nodes), c.runDrivers)
+		gate, err := suite.Open(ctx, lab, c.plan.System.Roles.Serving(c.plan.Settings.Nodes), c.runDrivers, c.plan.Redactor.Pattern)
 		if err != nil {
 			return result, err
 		}

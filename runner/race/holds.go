@@ -78,14 +78,3 @@ func choose(selected Holds, first, second []Request) []Request {
 func Choose(selected Holds, first, second [][]Request) []Request {
 	return choose(selected, usual(first), usual(second))
 }
-
-// FirstHold returns the most likely request for a race of a step with itself, or nil. It must follow a read, or there is no check.
-func FirstHold(requests []Request) *Request {
-	numbered := usual([][]Request{requests})
-	for _, r := range choose(FirstHolds, numbered, numbered) {
-		if slices.ContainsFunc(numbered[:slices.Index(numbered, r)], func(earlier Request) bool { return earlier.IsRead }) {
-			return &r
-		}
-	}
-	return nil
-}

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"chaosctl/faults/fault"
-	"chaosctl/runner/schedule"
 )
 
 // addCaller adds the faults on the node that waits for a response.
@@ -45,9 +44,4 @@ func (p requestPlace) addPauseOfCaller(s *service, t *tactic) {
 		one.priority = s.priorityOfWaits()
 	}
 	s.table.add(one, waiting, "paused callers", p.Link())
-}
-
-// putAlone adds a fault during which only one operation runs.
-func (m *move) putAlone(operation string, f fault.Fault) {
-	m.entries = append(m.entries, entry{Fault: f, event: schedule.Wait{Event: schedule.OnOperation, Operation: operation}})
 }

@@ -177,13 +177,10 @@ func (w *Sweep) Learn(r metrics.Record) bool {
 		w.start = time.Duration((r.StagesMS["start"] + r.StagesMS["warmup"]) * float64(time.Millisecond))
 	}
 	hasAdvanced := len(w.order.Done) > earlier
-	if w.hasCalls && isOwn {
+	if w.hasCalls {
 		w.suite = cmp.Or(r.Suite, &history.Suite{})
-		hasAdvanced = r.Profile != nil && r.Profile.Recording != nil
-		if hasAdvanced {
-			w.recording = r.Profile.Recording
-			r.Profile.Recording = nil
-		}
+		w.recording = r.Profile.TakeRecording()
+		hasAdvanced = w.recording != nil
 	}
 	w.isOver = w.isOver || r.Sweep != nil && r.Sweep.Left == 0 && !r.Interrupted || isOwn && !hasAdvanced
 	return true

@@ -33,6 +33,7 @@ type Interceptor interface {
 // Gate runs the commands of a suite, and holds each of their calls until it has been given a response.
 type Gate struct {
 	commands        func(context.Context) Tests
+	mask            func(string) string
 	intercept, lift func(context.Context) error
 	err             error // It is set if one of those has failed.
 
@@ -56,9 +57,9 @@ type testRun struct {
 	naming naming
 }
 
-// Open puts a gate before some nodes.
-func Open(ctx context.Context, lab Interceptor, nodes []int, commands func(context.Context) Tests) (*Gate, error) {
-	g := &Gate{commands: commands}
+// Open puts a gate before some nodes. The function mask removes secrets from a route.
+func Open(ctx context.Context, lab Interceptor, nodes []int, commands func(context.Context) Tests, mask func(string) string) (*Gate, error) {
+	g := &Gate{commands: commands, mask: mask}
 	g.intercept = func(ctx context.Context) (err error) {
 		g.lift, err = lab.InterceptClients(ctx, nodes, func(conn *net.TCPConn, dial dialFunc) {
 			if r := g.run.Load(); r != nil {
@@ -119,6 +120,8 @@ func (g *Gate) Next(limit time.Duration) (*Call, *Tests) {
 	select {
 	case x := <-r.calls:
 		c := r.naming.describe(x)
+		c.Route = g.mask(c.Route)
+		x.route = c.Route
 		r.count++
 		if r.count > maxCalls {
 			g.noteUnseen(fmt.Sprintf("the calls after the first %d of a run", maxCalls))

@@ -13,36 +13,65 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"chaosctl/internal/network/relay"
 )
 
-// openGate returns the address of a gate that sends each call twice, and a function that returns the routes so far.
+// fakeLab hands the connections to a port of its own to the gate.
+type fakeLab struct {
+	server  net.Addr
+	address string
+}
+
+func (l *fakeLab) InterceptClients(ctx context.Context, _ []int, handle func(*net.TCPConn, dialFunc)) (func(context.Context) error, error) {
+	port, err := relay.Listen(ctx, netip.MustParseAddrPort("127.0.0.1:0"))
+	if err != nil {
+		return nil, err
+	}
+	l.address = port.Addr().String()
+	go port.Serve(func(conn *net.TCPConn) {
+		handle(conn, func(ctx context.Context) (*net.TCPConn, error) {
+			return new(net.Dialer).DialTCP(ctx, "tcp", netip.AddrPort{}, l.server.(*net.TCPAddr).AddrPort())
+		})
+	})
+	return func(context.Context) error { return port.Close() }, nil
+}
+
+// openGate returns the address of a gate that sends each call twice, and a function that returns the routes so far, and what it has not seen.
 func openGate(t *testing.T, server net.Addr) (address string, routes func() []string) {
 	t.Helper()
-	port, err := relay.Listen(t.Context(), netip.MustParseAddrPort("127.0.0.1:0"))
+	lab := &fakeLab{server: server}
+	g, err := Open(t.Context(), lab, nil, func(ctx context.Context) Tests {
+		<-ctx.Done()
+		return Tests{}
+	}, strings.Clone)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = port.Close() })
-	dial := func(ctx context.Context) (*net.TCPConn, error) {
-		return new(net.Dialer).DialTCP(ctx, "tcp", netip.AddrPort{}, server.(*net.TCPAddr).AddrPort())
-	}
+	g.Begin(t.Context())
 	var mu sync.Mutex
 	var seen []string
-	go port.Serve(func(conn *net.TCPConn) {
-		serve(t.Context(), conn, dial, func(c *call) response {
-			mu.Lock()
-			defer mu.Unlock()
-			seen = append(seen, c.route)
-			c.send(t.Context()).discard()
-			return c.send(t.Context())
-		})
+	var serving sync.WaitGroup
+	serving.Go(func() {
+		for c, result := g.Next(time.Second); result == nil; c, result = g.Next(time.Second) {
+			if c != nil {
+				mu.Lock()
+				seen = append(seen, c.Route)
+				mu.Unlock()
+				c.Send(t.Context())
+				c.Respond(c.Send(t.Context()))
+			}
+		}
 	})
-	return port.Addr().String(), func() []string {
+	t.Cleanup(func() {
+		serving.Wait()
+		_ = g.Close(t.Context())
+	})
+	return lab.address, func() []string {
 		mu.Lock()
 		defer mu.Unlock()
-		return slices.Clone(seen)
+		return append(slices.Clone(seen), g.Unseen()...)
 	}
 }
 
@@ -82,24 +111,86 @@ func TestGateRepeatsCallsAsTheyCame(t *testing.T) {
 	}
 }
 
-func TestGatePassesAStreamOfEvents(t *testing.T) {
+func TestRetryHasTheCookiesOfTheFailedAttempt(t *testing.T) {
+	attempts := 0
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set("Content-Type", "text/event-stream")
-		_, _ = io.WriteString(w, "data: first\n")
-		_ = http.NewResponseController(w).Flush()
-		<-r.Context().Done()
+		if attempts++; attempts == 1 {
+			w.Header()["Set-Cookie"] = []string{"session=new; Path=/", "flash=; Max-Age=0"}
+		}
+		_, _ = io.WriteString(w, r.Header.Get("Cookie"))
 	}))
 	defer server.Close()
 	address, _ := openGate(t, server.Listener.Addr())
 	conn, reader := dialGate(t, address)
-	_, _ = io.WriteString(conn, "GET /events HTTP/1.1\r\nHost: a\r\n\r\n")
-	for line := ""; !strings.Contains(line, "data: first"); {
-		var err error
-		if line, err = reader.ReadString('\n'); err != nil {
-			t.Fatal(err)
+	_, _ = io.WriteString(conn, "POST /orders HTTP/1.1\r\nHost: a\r\ncookie: theme=dark; session=old; flash=hi\r\nContent-Length: 2\r\n\r\nhi")
+	got, err := http.ReadResponse(reader, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer got.Body.Close()
+	if body, _ := io.ReadAll(got.Body); string(body) != "theme=dark; session=new" || len(got.Cookies()) != 2 {
+		t.Errorf("the retry had %q, and the client gets %q", body, got.Header["Set-Cookie"])
+	}
+}
+
+func TestGatePassesStreams(t *testing.T) {
+	for _, kind := range []string{"text/event-stream", "application/x-ndjson"} {
+		goOn := make(chan struct{})
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Content-Type", kind)
+			_, _ = io.WriteString(w, "first\n")
+			_ = http.NewResponseController(w).Flush()
+			<-goOn
+			_, _ = io.WriteString(w, "last\n")
+		}))
+		defer server.Close()
+		address, routes := openGate(t, server.Listener.Addr())
+		conn, reader := dialGate(t, address)
+		for i := range 2 {
+			_, _ = io.WriteString(conn, "GET /events HTTP/1.1\r\nHost: a\r\n\r\n")
+			got, err := http.ReadResponse(reader, nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			lines := bufio.NewReader(got.Body)
+			first, _ := lines.ReadString('\n')
+			if i == 0 {
+				close(goOn)
+			}
+			rest, _ := io.ReadAll(lines)
+			_ = got.Body.Close()
+			if first+string(rest) != "first\nlast\n" || len(routes()) != i+1 {
+				t.Errorf("%s: got %q and %q after the calls %q", kind, first, rest, routes())
+			}
 		}
 	}
-	_ = conn.Close()
+}
+
+func TestCallsAreDescribed(t *testing.T) {
+	n := newNaming()
+	describe := func(line, header, body string) *Call {
+		raw := fmt.Sprintf("%s HTTP/1.1\r\nHost: a\r\n%sContent-Length: %d\r\n\r\n%s", line, header, len(body), body)
+		request, err := http.ReadRequest(bufio.NewReader(strings.NewReader(raw)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer n.learn([]byte(raw))
+		return n.describe(&exchange{request: request, raw: []byte(raw), body: []byte(body)})
+	}
+	first := describe("POST /users", "", `{"name": "harriet", "team_id": 3, "token": "a81f3c9e", "age": 30}`)
+	other := describe("POST /users", "", `{"name": "harriet", "team_id": 4, "token": "77b2e0d1", "age": 30}`)
+	again := describe("POST /users", "", `{"name": "harriet", "team_id": 4, "token": "77b2e0d1", "age": 30}`)
+	older := describe("POST /users", "", `{"name": "harriet", "team_id": 4, "token": "77b2e0d1", "age": 31}`)
+	if first.Form != other.Form || again.Form == other.Form || older.Form == other.Form || first.HasKey {
+		t.Error("only ids and random words may differ within a form")
+	}
+	named := describe("PUT /users/harriet/mail?notify=yes", "Idempotency-Key: 1\r\n", "to=a%40b")
+	if got := fmt.Sprint(named.Route, named.Fields, named.HasKey); got != "PUT /users/*/mail[{users_id harriet} {notify yes} {to a@b}] true" {
+		t.Error(got)
+	}
+	if c := describe("POST /graphql", "", `{"query": "query Offers { offers { id } }"}`); c.Route != "POST /graphql Offers" || !c.IsRead {
+		t.Errorf("%s, a read: %v", c.Route, c.IsRead)
+	}
 }
 
 func TestGatePassesOtherProtocols(t *testing.T) {
@@ -121,8 +212,11 @@ func TestGatePassesOtherProtocols(t *testing.T) {
 			}
 		}
 		_, _ = io.WriteString(conn, "GET key\n")
-		if got, _ := reader.ReadString('\n'); got != "GET key\n" || len(routes()) > 0 {
-			t.Errorf("got %q, and the routes %q", got, routes())
+		if got, _ := reader.ReadString('\n'); got != "GET key\n" {
+			t.Errorf("got %q", got)
+		}
+		if greeting == "" && !strings.Contains(fmt.Sprint(routes()), "without plain HTTP/1") || greeting != "" && len(routes()) > 0 {
+			t.Errorf("the gate reports %q", routes())
 		}
 	}
 }

@@ -62,7 +62,6 @@ func (n naming) describe(x *exchange) *Call {
 		}
 	}
 	c.Route = strings.Join(segments, "/")
-	x.route = c.Route
 	x.isRead = isRead
 	c.addValues(x.request.URL.Query())
 	c.addBody(x.body)

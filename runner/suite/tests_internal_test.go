@@ -61,11 +61,3 @@ func TestSilentCommandIsQuotedByItsStatus(t *testing.T) {
 		t.Errorf("got %s", text)
 	}
 }
-
-func TestDrawnNamesLeaveTheRoute(t *testing.T) {
-	n := names{}
-	n.learn([]byte(`{"user": {"username": "harriet", "bio": "follow", "name": "profiles"}}`))
-	if got := n.mask("POST /profiles/harriet/follow"); got != "POST /profiles/*/follow" {
-		t.Errorf("got %s", got)
-	}
-}

@@ -62,7 +62,7 @@ func (s *calls) adopt(r *run) {
 	s.recent = append(slices.DeleteFunc(s.recent, isOld), r)
 }
 
-func (s *calls) isOpen(r *run) bool { return r.try != nil && !r.try.verdict.isJudged }
+func (s *calls) isOpen(r *run) bool { return r.try != nil && slices.Contains(s.unjudged, r.try) }
 
 // namesOf returns no name for a number in a field that is no id, because amounts repeat.
 func namesOf(field, value string) []string {
@@ -340,19 +340,4 @@ func withKind(set map[rows.Kind]bool, kind rows.Kind) map[rows.Kind]bool {
 	}
 	set[kind] = true
 	return set
-}
-
-// quietSince returns the time of the last request or change since a time, apart from polls. A call of HTTP counts until it has ended.
-func (s *calls) quietSince(since time.Duration) time.Duration {
-	last := max(since, s.pass.lastChange)
-	for _, q := range s.RequestsSince(since) {
-		switch {
-		case slices.Contains(s.Polls, q.Request):
-		case q.IsOpen && q.IsHTTP:
-			return s.Elapsed()
-		default:
-			last = max(last, q.Sent)
-		}
-	}
-	return last
 }

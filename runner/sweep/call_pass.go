@@ -2,22 +2,14 @@ package sweep
 
 import (
 	"context"
-	"fmt"
-	"maps"
 	"slices"
 	"time"
 
 	"chaosctl/internal/stdlib/each"
 	"chaosctl/runner/suite"
-	"chaosctl/runner/sweep/rows"
 )
 
-// The gate waits for the work that follows a call at once, until nothing has happened for quietGap. Tests have timeouts, so these waits
-// draw on a credit, which gains a third of the other time.
 const (
-	quietGap    = 40 * time.Millisecond
-	mostCredit  = 500 * time.Millisecond
-	creditShare = 3
 	// firstPart is the time after which the first recording of a long suite ends, and partPasses the passes with faults on that part.
 	firstPart  = 12 * time.Second
 	partPasses = 2
@@ -276,167 +268,6 @@ func (s *calls) serve(ctx context.Context) {
 		s.askForSlowRuns()
 	}
 	s.settleReferences()
-}
-
-func (s *calls) sendUndisturbed(ctx context.Context) {
-	c := s.present
-	o := c.subject
-	c.isUndisturbed = len(c.chain) == 0
-	if c.isUndisturbed && c.variant.awaitsSlowRun() {
-		s.drain(ctx)
-		c.isSlow = true
-	}
-	if c.entry != nil && c.isUndisturbed && !s.pass.isLoud {
-		c.entry.IsOvertaken = false
-	}
-	s.TakeSources()
-	r := s.send(ctx, o, nil)
-	if c.IsRead {
-		s.shown = each.AppendNew(s.shown, s.TakeSources()...)
-	}
-	r.trace = s.promptTrace(r.began)
-	switch {
-	case c.hasLostTurn:
-	case len(s.Script) == 0:
-		s.pass.recorded = append(s.pass.recorded, r)
-	case o.recorded == nil:
-	case !c.isAcknowledged && c.response.IsServerError() && len(s.tries) > 0 && s.isReady(o):
-		s.outlastErrors(ctx, r)
-	case c.response.Shape != o.Shape || !s.hasUsualRows(r, o):
-		c.isSlow = false
-		s.noteUnusual(r, o)
-	case c.isSlow:
-		s.watchSlowly(ctx, r)
-		fallthrough
-	case c.isUndisturbed && (!s.pass.isLoud || !s.isReady(o) || s.awaitsWitness(o)):
-		s.unsettled = append(s.unsettled, r)
-	}
-}
-
-// drain waits until no earlier call can have work left, which would count as that of a slow run.
-func (s *calls) drain(ctx context.Context) {
-	s.idle(ctx, s.Limit, func() bool {
-		return !slices.ContainsFunc(s.recent, func(r *run) bool {
-			v := r.call.variant
-			mayWork := v.awaitsSlowRun() || len(v.Late) > 0 && (s.lacksLateWork(r) || s.Elapsed()-r.lastChange < mostCredit)
-			return mayWork && s.Elapsed()-r.ended < max(v.Patience, v.Waited)
-		})
-	})
-}
-
-// hasUsualRows reports whether a run has changed the same tables in the same ways before its response.
-func (s *calls) hasUsualRows(r *run, o *subject) bool {
-	isTelling := func(kind rows.Kind) bool { return !s.IsLate[kind] && !s.IsUndivided[kind] && !s.IsRoutine[kind] }
-	tablesOf := func(kinds []rows.Kind) []string {
-		all := each.Map(each.Filter(kinds, isTelling), func(k rows.Kind) string { return k.Table + " " + string(k.Action) })
-		return slices.Compact(slices.Sorted(slices.Values(all)))
-	}
-	return o.IsRead || slices.Equal(tablesOf(each.Map(r.changes, rows.Change.Kind)), tablesOf(o.Kinds))
-}
-
-// noteUnusual takes a run that differs from its recording without a fault. If no try explains that, then the data of an earlier pass does,
-// or the call varies by itself. Another response derails the tests, whereas other rows may only lack what a first call creates.
-func (s *calls) noteUnusual(r *run, o *subject) {
-	hasUsualShape := r.call.response.Shape == o.Shape
-	switch {
-	case s.pass.isLoud || o.IsRead || len(r.call.chain) > 0:
-	case s.passes > 1 && !hasUsualShape:
-		s.Judge.NeedsNewData = true
-		s.isSpent = true
-		for _, other := range s.subjects {
-			other.NeedsNewData = true
-		}
-	case s.passes > 1:
-		s.pass.hasAdvanced = s.pass.hasAdvanced || !o.NeedsNewData
-		o.NeedsNewData = true
-		o.SuitsUsedData = false
-	case hasUsualShape:
-		s.unsettled = append(s.unsettled, r)
-	}
-}
-
-// settleReferences lets an undisturbed run join its subject once it has the usual late work. Without that, a fault may have cost it a job.
-func (s *calls) settleReferences() {
-	s.unsettled = slices.DeleteFunc(s.unsettled, func(r *run) bool {
-		isOld := s.Elapsed()-r.ended >= s.quietTime()
-		if s.lacksLateWork(r) && (!isOld || len(s.tries) > 0) {
-			return isOld
-		}
-		o := r.call.subject
-		s.pass.hasAdvanced = s.pass.hasAdvanced || !s.isReady(o) && !o.NeedsNewData || len(o.runs) < o.Wanted || s.awaitsWitness(o)
-		o.SuitsUsedData = o.SuitsUsedData || s.passes > 1 && !o.NeedsNewData && r.began > s.pass.began
-		s.join(o, r)
-		return true
-	})
-}
-
-func (s *calls) lacksLateWork(r *run) bool {
-	o := r.call.subject
-	if len(o.runs) == 0 {
-		return slices.ContainsFunc(slices.Collect(maps.Keys(r.call.variant.Late)), func(k rows.Kind) bool { return r.count(k) == 0 && !s.IsUndivided[k] })
-	}
-	return len(s.absentWork(o, r)) > 0
-}
-
-// linger lets the work that follows a call at once pass before the next call begins.
-func (s *calls) linger(ctx context.Context, r *run) {
-	c := r.call
-	route := fmt.Sprint(c.Route, c.response.Shape)
-	s.credit = min(mostCredit, s.credit+(s.Elapsed()-s.pass.lastLinger)/creditShare)
-	began := s.Elapsed()
-	isQuiet := func() bool { return s.Elapsed()-s.quietSince(r.ended) >= quietGap }
-	switch {
-	case c.IsRead || s.credit < 2*quietGap:
-	case len(s.Script) == 0 && !s.pass.isIdle[route]:
-		s.watch(ctx, r, s.credit, isQuiet)
-		_, wasWatched := s.pass.isIdle[route]
-		s.pass.isIdle[route] = !wasWatched && s.quietSince(r.ended) == r.ended
-	case len(c.variant.Late) > 0 && c.variant.Lag < mostCredit && c.isAcknowledged:
-		s.watch(ctx, r, s.credit, func() bool { return !s.lacksLateWork(r) && isQuiet() })
-	}
-	s.credit -= s.Elapsed() - began
-	s.pass.lastLinger = s.Elapsed()
-}
-
-func (s *calls) watch(ctx context.Context, r *run, limit time.Duration, isOver func() bool) {
-	s.watched = r
-	s.idle(ctx, limit, isOver)
-	s.watched = nil
-}
-
-// watchSlowly keeps the response back until the asked changes have come, or for as long as a worker may need. The requests of that time
-// are those of its late work. The invariants then show whether they hold between two calls.
-func (s *calls) watchSlowly(ctx context.Context, r *run) {
-	const lastGap = 5 * quietGap
-	v := r.call.variant
-	isQuiet := func() bool { return s.Elapsed()-s.quietSince(r.ended) >= lastGap }
-	s.watch(ctx, r, v.Patience, func() bool { return r.lag > 0 && len(v.Asked) == 0 && isQuiet() })
-	if r.lag > 0 {
-		s.watch(ctx, r, mostCredit, isQuiet)
-	}
-	s.pass.wasSlow = true
-	s.pass.hasAdvanced = true
-	r.call.isSlow = false
-	v.Waited = v.Patience
-	if len(v.Late) > 0 {
-		v.Unclear = v.Asked
-	}
-	v.Asked = nil
-	v.Lag = r.lastChange - r.ended
-	late := each.Filter(numbered(s.RequestsSince(r.began)), func(q Request) bool {
-		mayBeLate := slices.Contains(s.Between, q.unnumbered()) && !slices.ContainsFunc(r.call.subject.Trace, q.isLike)
-		return (q.IsOfWorker || q.Sent > r.ended || mayBeLate) && !q.IsHandshake && (q.Nth == 1 || q.isChange() && !slices.Contains(s.Polls, q.unnumbered()))
-	})
-	if r.lag > 0 || slices.ContainsFunc(late, func(q Request) bool { return q.isChange() && !slices.Contains(s.Polls, q.unnumbered()) }) {
-		v.LateTrace = late
-	}
-	for _, o := range s.subjects {
-		o.points = nil
-		o.Unseen = o.Unseen || s.Variants[o.Variant] == v && slices.ContainsFunc(v.LateTrace, func(q Request) bool { return q.IsUnseen })
-		o.isUnseen = o.Unseen
-	}
-	s.waiveBroken(ctx)
-	s.planCalls()
 }
 
 func (s *calls) openRepeats() []string {

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strings"
 
 	"chaosctl/internal/network/protocol"
 	"chaosctl/internal/stdlib/each"
@@ -148,7 +149,9 @@ func (s *calls) namedPlansAt(p point) (plans []*plan) {
 		pattern := r.Fault.Param("request")
 		isNamed := protocol.Matches(pattern, p.Name) || protocol.Matches(p.Name, pattern)
 		isNth := fmt.Sprint(p.Nth) == cmp.Or(r.Fault.Param("nth"), "1")
-		if r.Operation == p.Operation && (p.Name == raceName) == isRace && (isRace || isNamed && isNth) {
+		hasRoute := r.Operation == p.Operation || strings.HasPrefix(p.Operation, r.Operation+" ") // It may leave out an operation of GraphQL.
+		if hasRoute && (p.Name == raceName) == isRace && (isRace || isNamed && isNth) {
+			r.Operation = p.Operation
 			plans = append(plans, &plan{Round: r, at: p, isLate: p.IsLate})
 		}
 	}

@@ -16,8 +16,8 @@ import (
 
 const limit = 5 * time.Second
 
-// search sweeps a shop with lost responses, lost requests and some further faults, until a time after which no try is judged.
-func search(t *testing.T, cutoff time.Duration, order func(s *shop, key string) bool, further ...string) (*shop, sweep.Result) {
+// orderOf returns an order with lost responses, lost requests and some further faults.
+func orderOf(t *testing.T, further ...string) *sweep.Order {
 	t.Helper()
 	o := &sweep.Order{Roles: map[string]sweep.Role{"web": {Name: "web", Selector: "0"}, "db": {Name: "db", Selector: "1"}}}
 	for _, name := range append([]string{"drop_acks", "reset_connections"}, further...) {
@@ -27,11 +27,17 @@ func search(t *testing.T, cutoff time.Duration, order func(s *shop, key string) 
 		}
 		o.Outcomes = append(o.Outcomes, sweep.Outcome{Name: name, Target: fault.OnRequest, Fault: f})
 	}
+	return o
+}
+
+// search sweeps a shop until a time after which no try is judged.
+func search(t *testing.T, cutoff time.Duration, order func(s *shop, key string) bool, further ...string) (*shop, sweep.Result) {
+	t.Helper()
 	s := &shop{t: t, began: time.Now(), order: order, stored: map[string]bool{}}
 	result, err := sweep.Search(t.Context(), s, sweep.Config{
 		Operations: []application.Operation{{Name: "order", Steps: 1}}, ComparesRows: true, HasWorkers: true,
 		Limit: limit, Until: cutoff, Cutoff: cutoff,
-	}, o)
+	}, orderOf(t, further...))
 	if err != nil {
 		t.Fatal(err)
 	}
