@@ -63,7 +63,10 @@ func (s *sweepStage) publish(rec *recorder, p sweep.Problem) {
 
 // blame makes the window of a round show the race that has failed, which need not be its last one.
 func blame(w *history.FaultWindow, p sweep.Problem) {
-	if p.Race != nil {
+	switch {
+	case p.Call != nil && p.Call.Result == history.CallRaced: // A double submit is known by its request, and not by its pair.
+		w.Races = nil
+	case p.Race != nil:
 		w.Races = &history.Races{Last: *p.Race, Errors: w.Races.Errors}
 	}
 }

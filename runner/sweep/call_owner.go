@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/cluster/feed"
 	"chaosctl/cluster/sqlstate"
 	"chaosctl/internal/stdlib/each"
 	"chaosctl/runner/sweep/rows"
@@ -159,6 +160,17 @@ func (s *calls) best(names []string, mayOwn func(*run) bool) (owner *run) {
 	return owner
 }
 
+// newestOf marks the other runs that match, because they may have been the owner.
+func (s *calls) newestOf(matches func(*run) bool) (newest *run) {
+	for _, r := range each.Filter(s.recent, matches) {
+		if newest != nil {
+			newest.isOvertaken = true
+		}
+		newest = r
+	}
+	return newest
+}
+
 // give returns the owner of a change, or nil.
 func (s *calls) give(c sighting, names []string) *run {
 	kind := c.Kind()
@@ -182,6 +194,11 @@ func (s *calls) give(c sighting, names []string) *run {
 	}
 	watched := cmp.Or(s.watched, step)
 	owner := s.best(names, makesIt)
+	if owner == nil && c.Class != feed.Stored { // A mail may name no call, so the newest one that still lacks it gets it.
+		owner = s.newestOf(func(r *run) bool {
+			return makesIt(r) && r.call.isAcknowledged && r.count(kind) < max(1, r.usually(kind))
+		})
+	}
 	if owner == nil && watched != nil && makesIt(watched) {
 		owner = watched
 	}
@@ -241,8 +258,9 @@ func (r *run) usually(kind rows.Kind) int {
 func (s *calls) giveTo(r *run, c sighting, names []string, isLate bool) *run {
 	own := &c.Change.Change
 	*own = own.Marked(r.values)
-	own.IsIndirect = own.IsIndirect || r.shares(names) == 0 || r.call.variant.Unclear[c.Kind()]
 	own.IsLate = r.call.variant.makes(c.Change)
+	isUnclear := r.shares(names) == 0 || r.call.variant.Unclear[c.Kind()] && !own.IsLate
+	own.IsIndirect = (own.IsIndirect || isUnclear) && c.Class == feed.Stored
 	r.lastChange = c.at
 	switch name := rowName(*own); own.Action() {
 	case rows.Insert:
@@ -303,7 +321,7 @@ func (s *calls) candidates(c sighting, names []string) (found []*run) {
 	for _, r := range slices.Backward(s.recent) {
 		v := r.call.variant
 		mayWork := !r.call.IsRead && (!r.call.response.Shape.HasError || len(r.changes) > 0)
-		isRelated := mayWork && (r.shares(names) > 0 || r == s.watched && !c.IsOfWorker)
+		isRelated := mayWork && (r.shares(names) > 0 || r == s.watched && !c.IsOfWorker || c.Class != feed.Stored)
 		switch {
 		case !isRelated:
 		case len(found) == most, len(v.Late) > 0 && c.at-r.ended < v.Waited:

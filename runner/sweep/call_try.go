@@ -190,6 +190,7 @@ func (s *calls) retryCall(ctx context.Context, t *try) {
 	if mayChain && len(t.first.written) == 0 && !hasHiddenWork && !EndsCaller(t.plan.Fault) {
 		c.chain = append(c.chain, t.plan)
 		if c.isAnswered = s.choose() == nil; !c.isAnswered {
+			s.recent = slices.DeleteFunc(s.recent, func(r *run) bool { return r == t.run }) // The next attempt gets what follows.
 			return
 		}
 		c.chain = c.chain[:len(c.chain)-1]

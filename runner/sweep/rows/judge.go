@@ -216,6 +216,8 @@ func (j judge) excuse(d Difference) string {
 		d.How == Extra && d.Action == Update && !j.Usual.isUpdated[at]:
 		return isReaction
 	case j.Usual.classes[d.Table] == feed.Object:
+	case d.How == Wrong && d.Action == Insert && len(j.Usual.values[at]) == 0 && j.Usual.isOfWorker[d.Table]: // A job has noted its error.
+		return isReaction
 	case j.marks[at] && !j.Usual.isUpdated[at], isNewRow && j.isMarked(d.Table), isNewRow && j.SawError && len(j.marks) > 0:
 		return isReaction
 	case isNewRow && j.Usual.isLog(d.Table):

@@ -32,7 +32,7 @@ func TestSearchSweepsTheCallsOfASuite(t *testing.T) {
 	t.Parallel()
 	dir, run := suiteWorkspace(t)
 	search := strings.Fields("run --system app.yaml --id a --parallel 1 --max-recovery 2s --fail-fast --set bug=two_commits -- /usr/bin/python3 -m unittest api")
-	run(1, search, "PUT /users/* is half done", "INSERT INTO profiles", "test_never_passes")
+	run(1, search, "PUT /users/* is half done", "COMMIT after INSERT INTO users", "test_never_passes")
 	files, _ := filepath.Glob(filepath.Join(dir, "runs/a/reproducers/*.yaml"))
 	if len(files) != 1 {
 		t.Fatalf("reproducers: %q", files)
@@ -44,7 +44,7 @@ func TestCorrectApplicationPassesItsSuite(t *testing.T) {
 	needs.Long(t)
 	t.Parallel()
 	_, run := suiteWorkspace(t)
-	run(0, strings.Fields("run --system app.yaml --parallel 1 -- /usr/bin/python3 -m unittest api.SignUp"), "fault=race")
+	run(0, strings.Fields("run --system app.yaml --parallel 1 -- /usr/bin/python3 -m unittest api.SignUp"), "race ")
 	run(3, strings.Fields("run --system app.yaml --parallel 1 -- true"), "has made no call")
 }
 
@@ -66,7 +66,7 @@ func TestSuiteShowsWhatNoRowShows(t *testing.T) {
 			t.Parallel()
 			_, run := suiteWorkspace(t)
 			schedule := "on operation " + test.round + " with(burst=1,workload=calls)"
-			args := []string{"run", "--system", "app.yaml", "--set", "bug=" + bug, "--cycles", "1", "--schedule", schedule}
+			args := []string{"run", "--system", "app.yaml", "--set", "bug=" + bug, "--cycles", "1", "--max-recovery", "2s", "--schedule", schedule}
 			run(1, append(args, strings.Fields("-- /usr/bin/python3 -m unittest api")...), test.want)
 		})
 	}
