@@ -192,8 +192,6 @@ func cellsOf(row []byte) string {
 
 const keyed = "(id int PRIMARY KEY, n int)"
 
-type step struct{ statement, want string }
-
 func countTriggers(app client) string {
 	return app.value("SELECT count(*) FROM information_schema.triggers WHERE trigger_name LIKE 'chaosctl%'")
 }

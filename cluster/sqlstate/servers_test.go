@@ -114,15 +114,3 @@ func (c client) value(query string) string {
 	}
 	return strings.Join(texts, " ")
 }
-
-// numbersUpTo returns a table for a FROM clause whose column n has the numbers from 1 to a multiple of 10.
-func numbersUpTo(count int) string {
-	const digits = "(SELECT 0 AS d UNION SELECT 1 UNION SELECT 2 UNION SELECT 3 UNION SELECT 4 UNION SELECT 5 UNION SELECT 6 UNION SELECT 7 UNION SELECT 8 UNION SELECT 9)"
-	sum := "1"
-	var tables []string
-	for unit := 1; unit < count; unit *= 10 {
-		sum += fmt.Sprintf(" + %d * d%[1]d.d", unit)
-		tables = append(tables, fmt.Sprintf("%s d%d", digits, unit))
-	}
-	return fmt.Sprintf("(SELECT %s AS n FROM %s WHERE %[1]s <= %[3]d) numbers", sum, strings.Join(tables, ", "), count)
-}

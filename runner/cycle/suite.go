@@ -80,7 +80,7 @@ func (c *cycle) sweepCalls(ctx context.Context) error {
 		if order != nil {
 			recording = c.plan.Recording
 		}
-		result, found, err = sweep.SweepCalls(ctx, gatedStage{s, gate}, config, gate, order, rounds, recording)
+		result, found, err = sweep.Calls(ctx, gatedStage{s, gate}, config, gate, order, rounds, recording)
 		c.nodes.past.recording = found.Recording
 		c.nodes.past.needsCluster = order == nil && result.Left > 0 && !result.HasEnded
 		for _, calls := range gate.Unseen() {

@@ -70,7 +70,10 @@ func Open(ctx context.Context, lab Interceptor, nodes []int, commands func(conte
 		})
 		return err
 	}
-	return g, g.intercept(ctx)
+	if err := g.intercept(ctx); err != nil {
+		return nil, err
+	}
+	return g, nil
 }
 
 // Close ends the commands, and removes the gate.

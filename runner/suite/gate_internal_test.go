@@ -143,7 +143,7 @@ func TestGatePassesStreams(t *testing.T) {
 			<-goOn
 			_, _ = io.WriteString(w, "last\n")
 		}))
-		defer server.Close()
+		t.Cleanup(server.Close)
 		address, routes := openGate(t, server.Listener.Addr())
 		conn, reader := dialGate(t, address)
 		for i := range 2 {

@@ -91,8 +91,8 @@ type callClients struct {
 	turn chan struct{}
 }
 
-// SweepCalls is Search for the calls of tests, or Run if it gets no order. It may get the recording of an earlier stage.
-func SweepCalls(ctx context.Context, service Service, c Config, tests Tests, order *Order, rounds []Round, recorded []byte) (Result, SuiteResult, error) {
+// Calls is Search for the calls of tests, or Run if it gets no order. It may get the recording of an earlier stage.
+func Calls(ctx context.Context, service Service, c Config, tests Tests, order *Order, rounds []Round, recorded []byte) (Result, SuiteResult, error) {
 	s := &calls{tests: tests, rounds: rounds, plans: map[string]*plan{}, credit: mostCredit}
 	s.stage = newStage(callClients{service, s, make(chan struct{}, 1)}, c)
 	s.calls = s

@@ -294,8 +294,10 @@ func (s *calls) learnLateKind(of *run, kind rows.Kind) {
 		of.changes[i].IsLate = c.IsLate || c.Kind() == kind
 	}
 	for _, o := range s.subjects {
-		o.baselines = nil
-		o.runs = slices.DeleteFunc(o.runs, func(r *run) bool { return s.Variants[o.Variant] == v })
+		if s.Variants[o.Variant] == v {
+			o.baselines = nil
+			o.runs = nil
+		}
 	}
 	for _, other := range s.Variants {
 		delete(other.Asked, kind)

@@ -72,7 +72,7 @@ func sweepCalls(t *testing.T, tests *shopTests, order func(*shop, string) bool) 
 	for last.Left = 1; last.Left > 0 && clusters < 30; clusters++ {
 		tests.shop = &shop{t: t, began: time.Now(), order: order, stored: map[string]bool{}}
 		config := sweep.Config{ComparesRows: true, Limit: limit, Until: time.Hour, Cutoff: time.Hour}
-		result, own, err := sweep.SweepCalls(t.Context(), tests.shop, config, tests, orderOf(t), nil, recording)
+		result, own, err := sweep.Calls(t.Context(), tests.shop, config, tests, orderOf(t), nil, recording)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -170,7 +170,7 @@ func (s *stage) disturb(ctx context.Context, p *plan, o *subject) (tries []*try,
 // begin lets some tries age.
 func (s *stage) begin(tries ...*try) {
 	s.result.Tried = each.AppendNew(s.result.Tried, tries[0].plan.target)
-	tries[0].run.try = tries[0]
+	tries[0].try = tries[0]
 	s.tries = append(s.tries, tries...)
 	s.unjudged = append(s.unjudged, tries...)
 }

@@ -142,6 +142,10 @@ func TestJudge(t *testing.T) {
 			try: rows.Try{SawError: true}, want: "lacks orders.total",
 		},
 		{name: "a second mail", usual: order + mail, got: order + mail + strings.Replace(mail, "ID", "9ID", 1)},
+		{name: "a second order of a needless retry", usual: order + stock, got: order + stock + second + stock, try: rows.Try{WasDone: true}},
+		{name: "a second charge of a needless retry", usual: order + charge, got: order + charge + recharge, try: rows.Try{WasDone: true}, want: "extra charges"},
+		{name: "a lost job before a needless retry", usual: order + "late " + item, got: order, try: rows.Try{WasDone: true}, want: "lacks items"},
+		{name: "a job that has noted its error", usual: "late " + job, got: "late jobs - > {'id':ID,'key':'KEY','attempts':0,'error':'timeout'}"},
 		{name: "a missing mail", usual: order + mail, got: order, want: "lacks mails"},
 		{name: "a leftover that no step shows", usual: order + item, got: second + order + item, try: rows.Try{SawError: true, IsOwnRetry: true}},
 	} {
