@@ -88,6 +88,7 @@ func (d driverRunner) RunWhole(ctx context.Context, n cluster.NodeConfig, name s
 		cmd.SysProcAttr = &syscall.SysProcAttr{}
 		sandbox.KeepUser(cmd.SysProcAttr)
 		credentials = secret.InEnvironment(cmd.Env)
+		d.redactor.LearnDetected(secret.Credentials{Searched: credentials}) // A node may log what a test has sent.
 		if d.isTestCommand(name) {
 			cmd.Err = d.asTestCommand(cmd, n)
 		}

@@ -35,8 +35,8 @@ type evidence struct {
 	index int
 	try   *try
 	// names has the values that the call has sent, and the rows that it has created. A number has its noun, as in "user 17".
-	names  map[string]bool
-	values []string
+	names           map[string]bool
+	values, numbers []string
 	// created has those rows alone, and ids the stored numbers that are ids of its pass.
 	created, ids []string
 	// isOvertaken is set if later calls have changed its rows, as a test does that cleans up, or may have got its changes.
@@ -53,7 +53,9 @@ func (s *calls) adopt(r *run) {
 		for _, name := range namesOf(f.Name, f.Value) {
 			r.names[name] = true
 		}
-		if !isNumber.MatchString(f.Value) && !slices.Contains([]string{"", "true", "false"}, f.Value) {
+		if isNumber.MatchString(f.Value) {
+			r.numbers = append(r.numbers, f.Value)
+		} else if !slices.Contains([]string{"", "true", "false"}, f.Value) {
 			r.values = each.AppendNew(r.values, f.Value)
 		}
 	}
@@ -257,7 +259,7 @@ func (r *run) usually(kind rows.Kind) int {
 
 func (s *calls) giveTo(r *run, c sighting, names []string, isLate bool) *run {
 	own := &c.Change.Change
-	*own = own.Marked(r.values)
+	*own = own.Marked(r.values, r.numbers)
 	own.IsLate = r.call.variant.makes(c.Change)
 	isUnclear := r.shares(names) == 0 || r.call.variant.Unclear[c.Kind()] && !own.IsLate
 	own.IsIndirect = (own.IsIndirect || isUnclear) && c.Class == feed.Stored

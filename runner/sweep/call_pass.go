@@ -138,7 +138,7 @@ func (s *calls) notePolls(since time.Duration) {
 func (s *calls) needsRest() bool {
 	p := s.pass
 	if len(s.Script) == 0 || s.isSpent {
-		return !s.isSpent && !s.hasFirstPart() && s.Elapsed() < s.Until
+		return !s.isSpent && !s.hasFirstPart() && (s.Elapsed() < s.Until || !s.WasPartial)
 	}
 	isJudging := p.isFaultless || p.trial != nil || !p.isLoud && slices.ContainsFunc(p.tries, (*try).needsTest)
 	if p.cursor == 0 || !s.IsPartial && (s.length()-s.Script[p.cursor-1].At < worthEnding || isJudging && s.Elapsed() < s.Until) {
@@ -281,6 +281,7 @@ func (s *calls) finishCalls() {
 	repeats := s.openRepeats()
 	isUnrecorded := len(s.Script) == 0 && s.found.FirstRun == nil || s.IsPartial || s.awaitSlowRun(s.scripted())
 	s.result.Left += len(repeats) + len(s.Judge.Trials) + countIf(isUnrecorded)
+	s.noteVarying()
 	s.found.Recording = s.save()
 	s.found.Tries = each.Map(s.tries, (*try).summary)
 	s.found.NeedsNewData = s.Judge.NeedsNewData

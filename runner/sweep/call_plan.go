@@ -178,13 +178,31 @@ func (s *calls) isReady(o *subject) bool {
 
 // mayProve keeps the leftovers of earlier tries from failing a repeat. An undisturbed run must have shown that they do not matter, after
 // each fresh try of this pass that has left any, and after the suspect if its cluster is the same.
+//
+// What two equal calls do may depend on the calls before them, as if every fifth one closes an invoice. Their serial run and their race then
+// need the same past.
 func (s *calls) mayProve(p *plan, o *subject) bool {
+	if s.needsSamePast(p, o) {
+		return s.passes == 1 && !s.pass.isLoud
+	}
 	hasWitness := s.passes == 1 || p.original == nil || o.lastRun > p.original.began || o.IsRead
 	return hasWitness && (s.pass.lastLoud == 0 || o.lastRun > s.pass.lastLoud)
 }
 
+// needsSamePast holds for a race if its call needs new data, or if an equal call has had other changes.
+func (s *calls) needsSamePast(p *plan, o *subject) bool {
+	if p.needsNewData || p.at.Name != raceName || o.NeedsNewData {
+		return p.needsNewData || p.at.Name == raceName
+	}
+	forms := each.Map(each.Filter(s.Script, func(e entry) bool { return s.subjects[e.Subject] == o }), func(e entry) string { return e.Form })
+	return slices.ContainsFunc(s.Script, func(e entry) bool {
+		other := s.subjects[e.Subject]
+		return other != o && other.Name == o.Name && other.Shape == o.Shape && slices.Contains(forms, e.Form)
+	})
+}
+
 func (s *calls) awaitsWitness(o *subject) bool {
-	return slices.ContainsFunc(s.queue, func(p *plan) bool { return s.isProof(p) && s.fits(p, o) && !s.mayProve(p, o) })
+	return slices.ContainsFunc(s.queue, func(p *plan) bool { return s.isProof(p) && s.fits(p, o) && !s.mayProve(p, o) && !s.needsSamePast(p, o) })
 }
 
 // ahead returns the subjects that the pass may still reach, and on whose data they can run.

@@ -99,10 +99,10 @@ type variant struct {
 func (v *variant) awaitsSlowRun() bool { return v.Patience > v.Waited }
 
 type carriedSuspect struct {
-	Damage        []rows.Difference
-	Hold          *race.Request
-	Confirmations int
-	MustHold      bool
+	Damage                 []rows.Difference
+	Hold                   *race.Request
+	Confirmations          int
+	MustHold, NeedsNewData bool
 }
 
 func (r *recording) length() time.Duration { return r.Script[len(r.Script)-1].At }
@@ -154,6 +154,7 @@ func (s *calls) repeatCarried(p *plan, suspect carriedSuspect) {
 	repeat.hold = suspect.Hold
 	repeat.confirmations = suspect.Confirmations
 	repeat.mustHold = suspect.MustHold
+	repeat.needsNewData = suspect.NeedsNewData
 	repeat.original = &try{run: &run{}, plan: p, verdict: verdict{isJudged: true, kind: &kind{}, damage: suspect.Damage, repeats: mostRepeats}}
 	s.queue = slices.Insert(s.queue, 0, &repeat)
 }
@@ -176,7 +177,7 @@ func (s *calls) save() []byte {
 		if t := p.original; t == nil {
 			delete(isDone, p.key())
 		} else if len(t.verdict.damage) > 0 {
-			s.Suspects[p.key()] = carriedSuspect{t.verdict.damage, p.hold, p.confirmations, p.mustHold}
+			s.Suspects[p.key()] = carriedSuspect{t.verdict.damage, p.hold, p.confirmations, p.mustHold, p.needsNewData}
 		}
 	}
 	s.Done = slices.Collect(maps.Keys(isDone))
@@ -319,7 +320,7 @@ func (s *calls) align(c *call) *subject {
 	return o
 }
 
-// alike returns the subjects that a call may be, once its pass has left the script.
+// alike returns the subjects that a call may be, once its pass has left the script or its data.
 func (s *calls) alike(c *call) []*subject {
 	all := []*subject{c.subject}
 	for _, e := range s.Script {

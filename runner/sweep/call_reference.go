@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"chaosctl/internal/stdlib/each"
+	"chaosctl/metrics/history"
 	"chaosctl/runner/sweep/rows"
 )
 
@@ -97,4 +98,22 @@ func (s *calls) lacksLateWork(r *run) bool {
 		return slices.ContainsFunc(slices.Collect(maps.Keys(r.call.variant.Late)), func(k rows.Kind) bool { return r.count(k) == 0 && !s.IsUndivided[k] })
 	}
 	return len(s.absentWork(o, r)) > 0
+}
+
+// noteVarying lists the tables that no call of a route can be judged by.
+func (s *calls) noteVarying() {
+	isCompared := map[history.LeftOut]bool{}
+	var all []history.LeftOut
+	for _, o := range each.Filter(s.subjects, func(o *subject) bool { return s.compares(o) && len(o.runs) >= o.Wanted }) {
+		varying := s.ledger.baseline(o, scope{1, true}).VaryingTables()
+		for _, table := range rows.Tables(slices.DeleteFunc(slices.Clone(o.runs[0].changes), func(c rows.Change) bool { return s.IsRoutine[c.Kind()] })) {
+			l := history.LeftOut{Place: history.Place{Table: table}, Operation: o.Name}
+			isDropped := !slices.Contains(rows.Tables(s.ledger.within(o.runs[0], scope{1, true})), table)
+			isCompared[l] = isCompared[l] || !slices.Contains(varying, table) && !isDropped
+			all = append(all, l)
+		}
+	}
+	for _, l := range each.Filter(all, func(l history.LeftOut) bool { return !isCompared[l] }) {
+		s.leaveOut(l)
+	}
 }

@@ -167,6 +167,23 @@ func TestCallsGetTheVerdictsOfOperations(t *testing.T) {
 	}
 }
 
+func TestDrawnAmountStillShowsALostUpdate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		amount := 0
+		problems, _, _, _ := sweepCalls(t, &shopTests{}, func(s *shop, key string) bool {
+			amount += 7
+			isAcknowledged := s.write(key, "orders")
+			if isDone, _ := s.request("UPDATE orders"); isDone {
+				s.resize(9999, 1000, 1000+amount)
+			}
+			return isAcknowledged
+		})
+		if !strings.Contains(problems, "UPDATE orders: "+string(history.Incomplete)) {
+			t.Errorf("found %q", problems)
+		}
+	})
+}
+
 func TestOnlyTestsThatNeedNewDataGetNewClusters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, _, _, reused := sweepCalls(t, &shopTests{}, writesAtOnce)

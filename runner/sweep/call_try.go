@@ -31,8 +31,9 @@ type callTry struct {
 	// wasDone is set if the failed attempt has done all its work, so that only the retry of the gate can have done more.
 	wasDone bool
 	// wasHeld is set if the tests have waited while it aged, and differs if it has had any difference at once.
-	wasHeld bool
-	differs bool
+	wasHeld      bool
+	isOnUsedData bool
+	differs      bool
 	// outage is a later call that has got only server errors after it.
 	outage *run
 	// delay is how much longer than usual the call has taken, and hasUsedUpID is set if it has repeated an insert.
@@ -74,6 +75,7 @@ func (s *calls) tryCall(ctx context.Context, p *plan) {
 		return
 	}
 	t := s.tries[len(s.tries)-1]
+	t.isOnUsedData = s.passes > 1
 	s.pass.tries = append(s.pass.tries, t)
 	if !c.isAnswered {
 		return
@@ -123,7 +125,7 @@ func (s *calls) awaitEarlierWork(ctx context.Context) {
 
 // awaitHit follows the only attempt under a fault. Work that is sometimes done before the response may also come after it.
 func (s *calls) awaitHit(ctx context.Context, t *try, active Injection) {
-	if s.pass.isAstray {
+	if s.pass.isAstray || s.pass.isLoud || s.passes > 1 {
 		t.allowed = s.alike(t.call)
 	}
 	v := t.call.variant
@@ -240,8 +242,8 @@ func (s *calls) outlastErrors(ctx context.Context, r *run) {
 	}
 }
 
-// isPremature runs a proof again if its damage may have another cause: the later calls of its test, a value that varies by chance, or a
-// worker whose recount has also covered another call.
+// isPremature runs a proof again if its damage may have another cause: the later calls of its test, a value that varies by chance, a
+// worker whose recount has also covered another call, or used data that has led the call into another branch.
 func (s *calls) isPremature(t *try) bool {
 	damage := t.verdict.damage
 	if len(damage) == 0 || !s.isProof(t.plan) {
@@ -259,12 +261,21 @@ func (s *calls) isPremature(t *try) bool {
 	}
 	mayBeRecount := isOnly(rows.Update) && slices.ContainsFunc(damage, isAmount) && t.call.variant.makes(Change{Change: rows.Change{Table: damage[0].Table}})
 	needsHold := t.isOvertaken && !t.wasHeld || mayBeRecount && !t.plan.mustHold
-	if lacksRuns || needsHold {
+	isNewKind := func(c rows.Change) bool {
+		return !c.IsLate && !slices.ContainsFunc(o.Kinds, func(k rows.Kind) bool { return k.Table == c.Table && k.Action == c.Action() })
+	}
+	mayBeOtherBranch := t.isOnUsedData && slices.ContainsFunc(s.ledger.within(t.run, scope{1, true}), isNewKind)
+	if mayBeOtherBranch && o.twice != nil {
+		serial := o.twice.orders[firstBefore]
+		serial.runs = serial.runs[:min(1, len(serial.runs))]
+	}
+	if lacksRuns || needsHold || mayBeOtherBranch {
 		again := *t.plan
+		again.needsNewData = again.needsNewData || mayBeOtherBranch
 		again.mustHold = again.mustHold || needsHold
 		s.requeue(&again)
 	}
-	return lacksRuns || needsHold
+	return lacksRuns || needsHold || mayBeOtherBranch
 }
 
 // callEvidence adds the statuses to a problem. The damage that only suites have had names for keeps those, because known entries use them.

@@ -110,9 +110,9 @@ type plan struct {
 	confirmations int
 
 	// The other fields matter only for calls. An attempt under a plan that is alone gets a retry, and never the next plan.
-	at                                            point
-	mayLeaveNoTrace, isAlone, mustHold, isOfTrial bool
-	misses                                        int
+	at                                                          point
+	mayLeaveNoTrace, isAlone, mustHold, needsNewData, isOfTrial bool
+	misses                                                      int
 }
 
 // point is a request that each run of an operation causes, or that workers send.

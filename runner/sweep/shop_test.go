@@ -93,10 +93,10 @@ func (s *shop) insert(key, table string, delay time.Duration) {
 }
 
 // resize stores the size of a row of orders, in a transaction of its own.
-func (s *shop) resize(id, size int) {
+func (s *shop) resize(id, from, to int) {
 	c := sweep.Change{Transaction: fmt.Sprint("resize", id, s.Elapsed()), Key: -1}
 	c.Table = "orders"
-	for row, size := range map[*rows.Row]int{&c.Old: 0, &c.New: size} {
+	for row, size := range map[*rows.Row]int{&c.Old: from, &c.New: to} {
 		var err error
 		if *row, _, err = rows.Parse(fmt.Appendf(nil, `{"id":%d,"size":%d}`, id, size), opkey.NewFinder("chaos-c1"), time.Now()); err != nil {
 			s.t.Fatal(err)

@@ -94,10 +94,10 @@ func TestSearchFindsExactlyTheBugs(t *testing.T) {
 			isNew := !s.stored["orders"+key]
 			isAcknowledged := s.write(key, "orders")
 			if isNew && s.stored["orders"+key] {
-				s.resize(len(s.requests), 30)
+				s.resize(len(s.requests), 0, 30)
 			}
 			if !isAcknowledged {
-				s.resize(-1, 50)
+				s.resize(-1, 0, 50)
 			}
 			return isAcknowledged
 		}},

@@ -3,6 +3,8 @@ package secret
 import (
 	"slices"
 	"sync"
+
+	"chaosctl/internal/stdlib/each"
 )
 
 // maxLearnedParts bounds one generation of a learnedSet. Some services change a cookie with every response.
@@ -14,6 +16,7 @@ type learnedSet struct {
 	values          map[string]bool // of current
 	current, former *matcher        // may be nil
 	detected        *matcher        // of the settings, and never dropped; may be nil
+	guessed         []string        // the values of detected
 	savedUse        map[string]strength
 }
 
@@ -76,10 +79,12 @@ func (r *Redactor) LearnDetected(found Credentials) {
 	s := r.learned
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.savedUse = found.savedUse
-	values := slices.DeleteFunc(slices.Clone(found.Searched), func(value string) bool { return len(value) < MinSearched })
-	if len(values) > 0 {
-		s.detected = &NewPageRedactor(values...).text
+	if found.savedUse != nil {
+		s.savedUse = found.savedUse
+	}
+	s.guessed = each.AppendNew(s.guessed, each.Filter(found.Searched, func(value string) bool { return len(value) >= MinSearched })...)
+	if len(s.guessed) > 0 {
+		s.detected = &NewPageRedactor(s.guessed...).text
 	}
 }
 

@@ -7,6 +7,7 @@ package overlay
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -213,8 +214,13 @@ func (v *View) mount(t *tree, dir string) (err error) {
 	if err := unix.Mount("overlay", t.root, "overlay", uintptr(host.Flags&unix.ST_NOEXEC), options); err != nil {
 		return err
 	}
-	// The kernel creates this folder with the mode 0. It may lie within a project, where a test runner that looks for its files would stop.
-	return os.Chmod(dir+"/work/work", 0o700)
+	// The kernel creates its folders there with the mode 0. They may lie in a project, where a test runner that looks for files would stop.
+	return filepath.WalkDir(dir+"/work", func(path string, entry fs.DirEntry, err error) error {
+		if err == nil && entry.IsDir() {
+			err = os.Chmod(path, 0o700)
+		}
+		return err
+	})
 }
 
 func (t *tree) unmount() error {

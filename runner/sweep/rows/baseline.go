@@ -59,7 +59,7 @@ type Baseline struct {
 	isID map[column]bool
 	// An optional one is empty in some new rows, so nothing of it counts.
 	isOptional map[site]bool
-	// An irregular column moves by different amounts.
+	// An irregular column moves by different amounts, so at most its moves count.
 	isIrregular map[column]bool
 	// A cursor follows the number of a new row, so it skips those that a rollback has used up. The value is its lead, 0 or 1.
 	cursors map[column]float64
@@ -254,10 +254,12 @@ func (b *Baseline) factsOf(run []Change) (facts []fact) {
 		for _, name := range c.updated() {
 			f := fact{site: site{column{c.Table, name}, Update}, amount: c.delta(name)}
 			if b.movesCursor(c, name, run) {
-				f.amount = 1
+				f.amount = float64(max(1, c.Moves[name]))
 			}
-			if f.amount == 0 || b.isIrregular[f.column] {
-				f.amount = 0
+			if b.isIrregular[f.column] {
+				f.amount = float64(c.Moves[name])
+			}
+			if f.amount == 0 {
 				f.value = b.textOf(c, name)
 			}
 			// One opaque value has replaced another, which nothing can tell from a second replacement.

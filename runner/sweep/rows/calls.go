@@ -1,6 +1,7 @@
 package rows
 
 import (
+	"cmp"
 	"encoding/json"
 	"maps"
 	"slices"
@@ -10,21 +11,25 @@ import (
 // leastKey is the length from which a value also counts inside a longer one.
 const leastKey = 8
 
-// Marked returns the change with a mark in place of some values. A test draws its own keys, and sends them in its call.
-func (c Change) Marked(values []string) Change {
-	mark := func(row Row) Row {
-		row = maps.Clone(row)
-		for name, cell := range row {
-			for _, value := range values {
-				if !cell.isTime && (cell.raw == value || len(value) >= leastKey) {
-					cell.text = strings.ReplaceAll(cell.text, value, keyMark)
-				}
+// Marked returns the change of a call, given the strings and the numbers that it has sent. A test draws its own keys, which become marks.
+// It may also draw an amount, so the moves of each number are counted, unless the call has set that.
+func (c Change) Marked(values, numbers []string) Change {
+	c.New = maps.Clone(c.New)
+	for name, cell := range c.New {
+		for _, value := range values {
+			if !cell.isTime && (cell.raw == value || len(value) >= leastKey) {
+				cell.text = strings.ReplaceAll(cell.text, value, keyMark)
 			}
-			row[name] = cell
 		}
-		return row
+		c.New[name] = cell
 	}
-	c.New = mark(c.New)
+	c.Moves = map[string]int{}
+	for _, name := range c.updated() {
+		isSet := slices.Contains(numbers, c.New[name].raw) && c.Old[name].amount != 0
+		if !isSet && !c.New[name].isTime && !strings.HasSuffix(strings.ToLower(name), "id") {
+			c.Moves[name] = cmp.Compare(c.delta(name), 0)
+		}
+	}
 	return c
 }
 

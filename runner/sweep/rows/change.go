@@ -37,6 +37,8 @@ type Change struct {
 	IsIndirect bool
 
 	KeyColumns []string
+	// Moves counts how often each number has risen, less how often it has fallen. Only the changes of calls have it.
+	Moves map[string]int
 }
 
 // Identify sets the IDs from the columns of the primary key. A table without one has only its values to tell its rows apart.
@@ -179,5 +181,12 @@ func (c Change) followedBy(next Change) Change {
 		row[column] = cell
 	}
 	c.New = row
+	if next.Moves != nil {
+		moves := maps.Clone(next.Moves)
+		for column, count := range c.Moves {
+			moves[column] += count
+		}
+		c.Moves = moves
+	}
 	return c
 }
