@@ -59,7 +59,7 @@ func newSearchSource(p *Plan, numbers *numbering, limit *timeLimit, isLocal bool
 	}
 	s.sweep = s.generator.Sweep()
 	if settings.Calls != "" && settings.Replayed == nil {
-		s.calls = s.generator.CallSweep(settings.Calls == search.AlsoCalls && s.hasOnlyDrivers)
+		s.calls = s.generator.SweepOfCalls(settings.Calls == search.AlsoCalls && s.hasOnlyDrivers)
 	}
 	return s
 }

@@ -43,7 +43,7 @@ func FindCounters(ctx context.Context, servers []Server, before, after *State) (
 			old := before.Tables[name]
 			for _, column := range raisedColumns(old, after.Tables[name]) {
 				var found []Counter
-				err := s.query(ctx, s.selectFrom(table.quoted, nil, table.Columns, maxCounterRows), func(values [][]byte) {
+				err := s.query(ctx, s.selectFrom(table.quoted, table.Columns, maxCounterRows), func(values [][]byte) {
 					if c, ok := s.counterOf(name.column(column), table, values); ok && !c.isAsIn(old) {
 						found = append(found, c)
 					}

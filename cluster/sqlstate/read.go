@@ -219,18 +219,11 @@ func (s session) listTables(ctx context.Context) (map[Object]*Table, error) {
 }
 
 func (s session) readRows(ctx context.Context, t *Table) error {
-	return s.query(ctx, s.selectFrom(t.quoted, nil, t.Columns, maxValues/len(t.Columns)+1), t.addRow)
+	return s.query(ctx, s.selectFrom(t.quoted, t.Columns, maxValues/len(t.Columns)+1), t.addRow)
 }
 
-// selectFrom returns a query for some expressions, followed by some columns. If both are empty, it selects 1.
-func (d dialect) selectFrom(table string, expressions []string, columns []Column, limit int) string {
-	list := slices.Clone(expressions)
-	for _, c := range columns {
-		list = append(list, d.quote(c.Name)+c.conversion)
-	}
-	if len(list) == 0 {
-		list = []string{"1"}
-	}
+func (d dialect) selectFrom(table string, columns []Column, limit int) string {
+	list := each.Map(columns, func(c Column) string { return d.quote(c.Name) + c.conversion })
 	return fmt.Sprintf("SELECT %s FROM %s LIMIT %d", strings.Join(list, ", "), table, limit)
 }
 

@@ -54,6 +54,9 @@ func (l *requestLog) begin(ctx context.Context) {
 	}
 	if l.sqlite = sqlitecalls.Of(l.plan.Server); l.sqlite != nil {
 		l.sqlite.BeginLog(func() []lab.Process { return each.Map(l.nodes.all(), lab.Node.Process) })
+		if l.plan.runsSuite() {
+			l.sqlite.IgnoreTests()
+		}
 	}
 }
 

@@ -79,8 +79,8 @@ func (g *Generator) Sweep() *Sweep {
 	return w
 }
 
-// CallSweep returns the sweep of the calls of tests.
-func (g *Generator) CallSweep(repeatsTests bool) *Sweep {
+// SweepOfCalls returns the sweep of the calls of tests.
+func (g *Generator) SweepOfCalls(repeatsTests bool) *Sweep {
 	w := g.Sweep()
 	w.hasCalls = true
 	w.kills = nil

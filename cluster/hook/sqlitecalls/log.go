@@ -64,31 +64,28 @@ func (w *Watcher) IsOnlyWriter(e Event) bool {
 	return procs.IsFirstThread(e.Thread)
 }
 
-// addToLog needs mu. It returns the node of the event, or -1 without a log.
-func (w *Watcher) addToLog(e Event) (node int) {
-	if w.runs == nil {
-		return -1
-	}
+// addToLog needs mu.
+func (w *Watcher) addToLog(e Event) {
 	if len(w.log) == maxLogged {
 		older := each.Filter(w.log[:maxLogged/2], func(l Logged) bool { return l.Outcome != "" })
 		w.log = append(older, w.log[maxLogged/2:]...)
 		clear(w.nodes)
 	}
-	node, isKnown := w.nodes[e.Thread]
-	if !isKnown {
-		node = nodeOf(e.Thread, w.runs())
-		w.nodes[e.Thread] = node
-	}
-	if node >= 0 && e.Step != End {
-		e.Node = node
+	if e.Node >= 0 && e.Step != End {
 		w.log = append(w.log, Logged{Event: e, Ended: e.At})
 	}
-	return node
 }
 
-func nodeOf(thread int, runs []lab.Process) int {
-	return slices.IndexFunc(runs, func(run lab.Process) bool {
-		pids, _ := run.PIDs() // A node that has ended has none.
-		return slices.ContainsFunc(pids, func(pid int) bool { return procs.HasThread(pid, thread) })
-	})
+// nodeOf needs mu. It returns -1 for a client, and without a log.
+func (w *Watcher) nodeOf(thread int) int {
+	if w.runs == nil {
+		return -1
+	}
+	if _, isKnown := w.nodes[thread]; !isKnown {
+		w.nodes[thread] = slices.IndexFunc(w.runs(), func(run lab.Process) bool {
+			pids, _ := run.PIDs() // A node that has ended has none.
+			return slices.ContainsFunc(pids, func(pid int) bool { return procs.HasThread(pid, thread) })
+		})
+	}
+	return w.nodes[thread]
 }

@@ -65,6 +65,8 @@ type Watcher struct {
 	followers []*Follower
 	// reached has the last step of each open transaction, by its database. Only one at a time can have the lock.
 	reached map[string]Event
+	// hasTests is set if clients have databases of their own, as a browser does.
+	hasTests bool
 
 	runs  func() []lab.Process // It is nil before BeginLog.
 	nodes map[int]int          // by thread
@@ -127,6 +129,13 @@ func (w *Watcher) Follow(f Follower) (stop func()) {
 	}
 }
 
+// IgnoreTests hides the databases that no node has written to, from BeginLog on.
+func (w *Watcher) IgnoreTests() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.hasTests = true
+}
+
 // Decide takes a call that one of Matches selects.
 func (w *Watcher) Decide(call seccomp.Call) seccomp.Decision {
 	e, isStep := decode(call)
@@ -135,8 +144,11 @@ func (w *Watcher) Decide(call seccomp.Call) seccomp.Decision {
 	}
 	w.mu.Lock()
 	var followers []*Follower
-	if w.advance(e, call.Number == unix.SYS_PWRITE64) {
-		e.Node = w.addToLog(e)
+	_, isKnown := w.reached[e.Path]
+	isOfTest := w.hasTests && !isKnown && w.nodeOf(e.Thread) < 0
+	if !isOfTest && w.advance(e, call.Number == unix.SYS_PWRITE64) {
+		e.Node = w.nodeOf(e.Thread)
+		w.addToLog(e)
 		followers = w.followers
 	}
 	w.mu.Unlock()
