@@ -1,4 +1,4 @@
-# Measures chaosctl and the memory server. docs/project/benchmarks.md and server/docs/benchmarks.md have the results.
+# Measures chaosctl and the memory server. docs/project/benchmarks.md has the results.
 
 # Run the benchmarks of all packages.
 .PHONY: bench
@@ -26,27 +26,6 @@ bench-scale: deps build
 bench-client: NEEDS += python3 $(call missing_packages,zookeeper)
 bench-client: deps build
 	@python3 test/bench/benchclient/bench.py $(BENCH)
-
-# Compare the memory server with etcd, Redis and PostgreSQL, which it installs if it can.
-.PHONY: bench-peers
-bench-peers: build
-	@$(MAKE) --no-print-directory deps NEEDS='etcd redis-server initdb' || echo "bench-peers: continuing without them"
-	@go build -o bin/benchpeers ./server/test/benchpeers
-	@exec bin/benchpeers $(BENCH)
-
-# Measure how fast nodes catch up, and writes between nodes that are 150 ms apart.
-.PHONY: bench-catchup
-bench-catchup: build
-	@go build -o bin/benchpeers ./server/test/benchpeers
-	@bin/benchpeers --scenario catchup --rounds 3 $(BENCH)
-	@bin/benchpeers --scenario latency $(BENCH)
-
-# Compare ai-memory migrate with pgloader, which it installs if it can, and with a copy row by row.
-.PHONY: bench-migrate
-bench-migrate: build
-	@$(MAKE) --no-print-directory deps NEEDS='initdb pgloader' || echo "bench-migrate: continuing without pgloader"
-	@go build -o bin/benchpeers ./server/test/benchpeers
-	@bin/benchpeers --scenario migrate --rounds 3 $(BENCH)
 
 # Compare the search with that of other builds in five minutes. BENCH=-full measures the time to bugs.
 .PHONY: bench-search
