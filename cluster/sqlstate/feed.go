@@ -227,7 +227,7 @@ func (f *Feed) Close() {
 	defer cancel()
 	for _, d := range f.databases {
 		if d.followed != nil {
-			_ = withSession(ctx, d.server, d.database, func(s session) error { return d.log.remove(ctx, s) }) // Its own may have ended.
+			_ = withSession(ctx, d.server, d.database, func(s session) error { return d.log.remove(ctx, s) }) // The old session may have ended.
 		}
 	}
 	f.Disconnect()

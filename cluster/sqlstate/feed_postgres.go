@@ -52,8 +52,8 @@ func (postgresRowLog) isReplica(ctx context.Context, s session) (bool, error) {
 	return slices.Contains(answer, "t"), err
 }
 
-// schemaVersion reads only an index range of the catalog. It also lets the server end the session once that is idle: CREATE DATABASE waits
-// five seconds for other sessions to leave its template, even if nobody calls Take. Servers before version 14 lack that setting.
+// schemaVersion reads only an index range of the catalog. It also sets idle_session_timeout, which exists from PostgreSQL 14 on.
+// Otherwise our idle session on a template database would make the application's CREATE DATABASE wait five seconds and fail.
 func (postgresRowLog) schemaVersion(ctx context.Context, s session, _ string) (string, error) {
 	version, err := s.texts(ctx, `DO $$ BEGIN SET idle_session_timeout = '700ms'; EXCEPTION WHEN undefined_object THEN NULL; END $$;
 		SELECT concat(count(*), ' ', sum(oid::bigint * (relnatts + 1))) FROM pg_class WHERE oid >= 16384 AND relpersistence <> 't'`)

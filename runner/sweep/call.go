@@ -23,7 +23,7 @@ type Tests interface {
 	Stop()
 }
 
-// SuiteResult is what a stage has found out about its tests.
+// SuiteResult is the result of sweeping a test suite on one cluster.
 type SuiteResult struct {
 	history.Suite
 	// Recording lets the stage of the next cluster go on. It has values of the application, so it must not be stored.

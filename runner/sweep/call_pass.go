@@ -173,7 +173,8 @@ func (s *calls) endPass(ctx context.Context, result *suite.Tests) {
 		}
 		return
 	}
-	if s.handleExit(ctx); len(s.unsettled) > 0 && len(p.tries) == 0 {
+	s.handleExit(ctx)
+	if len(s.unsettled) > 0 && len(p.tries) == 0 {
 		s.idle(ctx, s.quietTime(), func() bool { return !slices.ContainsFunc(s.unsettled, s.lacksLateWork) })
 	}
 	s.settleReferences()

@@ -83,7 +83,8 @@ func (s *calls) planCalls() {
 	for _, e := range s.Script {
 		points := s.pointsOf(s.subjects[e.Subject])
 		for _, place := range slices.Sorted(maps.Keys(points)) {
-			if calls[place]++; calls[place] == 1 {
+			calls[place]++
+			if calls[place] == 1 {
 				all = append(all, points[place])
 			}
 		}

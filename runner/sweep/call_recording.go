@@ -15,7 +15,7 @@ import (
 	"chaosctl/runner/sweep/rows"
 )
 
-// recording is what the passes of a suite have shown. Its fields are exported for gob.
+// recording holds the state that the sweep of a suite carries from one cluster to the next. Its fields are exported for gob.
 type recording struct {
 	// Script has the calls of the first pass.
 	Script   []entry

@@ -146,7 +146,8 @@ func (s *calls) missesByChance(ctx context.Context, t *try) bool {
 		s.noteUnusual(t.run, t.subject)
 		s.noteLoud(t.plan)
 	}
-	if t.plan.misses++; t.plan.misses < mostMisses {
+	t.plan.misses++
+	if t.plan.misses < mostMisses {
 		s.requeue(t.plan)
 	} else if t.plan.original != nil {
 		s.refute(t.plan.original)
@@ -191,7 +192,8 @@ func (s *calls) retryCall(ctx context.Context, t *try) {
 	mayChain := !s.isProof(t.plan) && !t.plan.isAlone && !t.plan.isOfTrial && s.Elapsed()-c.began < chainTime
 	if mayChain && len(t.first.written) == 0 && !hasHiddenWork && !EndsCaller(t.plan.Fault) {
 		c.chain = append(c.chain, t.plan)
-		if c.isAnswered = s.choose() == nil; !c.isAnswered {
+		c.isAnswered = s.choose() == nil
+		if !c.isAnswered {
 			s.recent = slices.DeleteFunc(s.recent, func(r *run) bool { return r == t.run }) // The next attempt gets what follows.
 			return
 		}

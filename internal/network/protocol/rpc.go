@@ -78,7 +78,9 @@ func (c rpcCall) name(isAtEndpoint bool) (name string, isRead bool) {
 		return "", false
 	}
 	for _, found := range graphQLOperation.FindAllStringSubmatch(outline, -1) {
-		kind, declared, field := found[1], found[2], found[3]
+		kind := found[1]
+		declared := found[2]
+		field := found[3]
 		isSelected := c.OperationName == "" || c.OperationName == declared || declared == ""
 		if !isSelected || kind == "" && (!isAtEndpoint || field == "") {
 			continue
